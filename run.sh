@@ -12,9 +12,17 @@ for argument in "$@"; do
   [[ $argument == --cluster ]] && exec "$source_dir/tools/run-cluster.sh" "$@"
 done
 
+# At once, also before the first build.
+say_help() {
+  sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}"
+  echo
+  [[ -x $source_dir/build/release/crema ]] && exec "$source_dir/build/release/crema" serve --help
+  echo "The first start installs packages and builds, which takes some minutes. After it, this help lists all arguments."
+  exit
+}
+
 arguments=("$@")
 system=cafeteria
-help=
 listen=${CREMA_HTTP__LISTEN:-127.0.0.1:8080}
 config=
 
@@ -31,7 +39,7 @@ for argument in "$@"; do
         --listen=*) listen=${argument#*=} ;;
         --config=*) config=${argument#*=} ;;
         --set=http.listen=*) listen=${argument#--set=http.listen=} ;;
-        --help | -h) help=yes ;;
+        --help | -h) say_help ;;
         --all) system=--all ;;
         -*) ;;
         *) system=$argument ;;
@@ -43,10 +51,9 @@ for argument in "$@"; do
 done
 
 # Before the build, which may take minutes.
-[[ -n $help ]] || "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
+"$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
 "$source_dir/tools/build.sh" release crema
-[[ -z $help ]] || exec "$source_dir/build/release/crema" serve --help
 
 [[ -z $config && -z ${CREMA_CONFIG:-} && -f "$source_dir/config/$system.json" ]] && arguments+=(--config "$source_dir/config/$system.json")
 

@@ -17,6 +17,7 @@
 #include "storage/tables/idempotency.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
+#include "storage/tables/spellings.hpp"
 
 namespace crema::actors {
 
@@ -78,6 +79,9 @@ void node::start() {
   storage::prepare(*p.given.store, *p.given.system, p.settings.partitions, random_source(p.settings.seed).next(), p.settings.place);
   if (const auto rows = storage::index_new_finders(*p.given.store, *p.given.system); rows > 0)
     telemetry::log(telemetry::level::info, "rows were put into the index of finders that are new", {{"rows", std::to_string(rows)}});
+  if (const auto old = storage::note_spellings(*p.given.store, *p.given.system); old > 0)
+    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; 'crema restore' rewrites them",
+                   {{"spellings", std::to_string(old)}});
   p.journal =
       std::make_unique<actors::journal>(*p.given.store, p.given.system->contexts.size(), p.settings, *p.given.time, *p.given.metrics);
   p.journal->on_failure([&p](const std::string& why) { p.give_up(why); });
@@ -88,6 +92,10 @@ void node::start() {
   p.shared->read = p.given.read;
   p.shared->send_to_shard = p.given.send_to_shard;
   p.shared->homes = p.given.homes;
+  const auto state_of = [&p](shard_id s) -> const storage::store& {
+    return p.given.homes != nullptr ? p.given.homes->state_of(s) : *p.given.store;
+  };
+  p.shared->references = std::make_shared<reference_data>(*p.given.system, p.settings, *p.given.time, state_of, p.given.catch_up);
   p.count_outstanding();
   p.journal->add_listener([&s = *p.shared](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!p.given.by_hand) p.journal->start();

@@ -40,6 +40,7 @@ struct node_dependencies {
   std::function<void()> confirm_lead;
   // Of one shard among several
   read_elsewhere read;
+  await_replicas catch_up;
   std::function<void(const message_batch&)> send_to_shard;  ///< to whoever leads it; what is lost is sent again
   const storage::homes* homes = nullptr;
   /// Where faults are enabled: tells `store` whom to ask before a commit ({}: nobody), and kills this process.

@@ -18,6 +18,9 @@ namespace crema::actors {
 using read_elsewhere =
     std::function<void(collection_ref from, std::uint64_t id, std::function<void(result<std::optional<stored_row>>)> done)>;
 
+/// Calls back once, on any thread: this node's replicas of all shards have what was committed before the call; or why that is not known.
+using await_replicas = std::function<void(std::function<void(std::optional<rejection>)>)>;
+
 using std::chrono::milliseconds;
 
 struct bulkhead_settings {
@@ -76,6 +79,8 @@ struct runtime_settings {
   system_settings system;                            ///< what the system declares for itself
   /// A moment in local time, as if that were UTC.
   std::function<timestamp(timestamp)> local_time = [](timestamp t) { return t; };
+  /// The same in a time zone that the data name.
+  std::function<timestamp(timestamp, const std::string& zone)> local_time_in = [](timestamp t, const std::string&) { return t; };
 };
 
 }  // namespace crema::actors

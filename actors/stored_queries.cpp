@@ -1,7 +1,7 @@
 #include "actors/stored_queries.hpp"
 
 #include "storage/journal/journal_reader.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/tables/spellings.hpp"
 
 namespace crema::actors {
 
@@ -19,8 +19,9 @@ result<page> stored_queries::list(collection_ref from, const page_request& reque
 
 result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
-  return query(
-      [&](const auto& now) { return storage::find_rows(now, resource_of(from), from, finder, arguments, request, sort_rows_max_); });
+  return query([&](const auto& now) {
+    return storage::find_in_any_spelling(now, system_.formats, resource_of(from), from, finder, arguments, request, sort_rows_max_);
+  });
 }
 
 // Where it took too long, the next page begins where this one did. A trail may have passed events that are not given now, so it goes.

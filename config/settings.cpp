@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <map>
 
+#include "behaviors/core/text.hpp"
 #include "config/shapes.hpp"
+#include "config/text_formats.hpp"
 #include "config/time_zone.hpp"
 
 namespace crema::config {
@@ -127,8 +129,8 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
                              .in("ms"));
   bind(s.clock_settle,
        integer("runtime.clockSettleMs", 0, hour_ms, "How long a jumped clock must stay where it is before the node follows it.").in("ms"));
-  bind(s.sort_rows_max,
-       integer("runtime.sortRowsMax", 100, 10000000, "Rows that a list with ?sort= may read. Above it, the request is refused."));
+  bind(s.sort_rows_max, integer("runtime.sortRowsMax", 100, 10000000,
+                                "Rows that a list with ?sort=, or a sum, may read. Above it, the request is refused."));
   bind.require_ordered("runtime.backoffMinMs", "runtime.backoffMaxMs");
   bind.require_ordered("runtime.undoRetryMinMs", "runtime.undoRetryMaxMs");
 }
@@ -145,8 +147,9 @@ void bind_books(const binder& bind, actors::runtime_settings& s) {
 }
 
 void bind_notifications(const binder& bind, node_settings& s) {
-  bind.choice(s.notify_by, "notify.adapter", {{"log", notify_adapter::log}, {"webhook", notify_adapter::webhook}},
-              "How people are told: a line in the log, or a POST of JSON to notify.webhookUrl.");
+  bind.choice(s.notify_by, "notify.adapter",
+              {{"log", notify_adapter::log}, {"webhook", notify_adapter::webhook}, {"smtp", notify_adapter::smtp}},
+              "How people are told: a line in the log, a POST of JSON to notify.webhookUrl, or an e-mail by notify.smtp.url.");
   bind(s.webhook.url, text("notify.webhookUrl", "Where the webhook adapter posts to.").shaped("an http:// or https:// URL", is_http_url));
   bind(s.webhook.ca_file, text("notify.webhookCaFile",
                                "A PEM file of CA certificates. The certificate of an https:// notify.webhookUrl must come from one of "
@@ -157,6 +160,20 @@ void bind_notifications(const binder& bind, node_settings& s) {
             "POST twice, while its receiver changes from one to the other. Empty: nothing is signed.")
            .kept_secret());
   bind(s.webhook.timeout, integer("notify.webhookTimeoutMs", 10, 10 * minute_ms, "How long one POST may take.").in("ms"));
+  bind(s.smtp.url, text("notify.smtp.url",
+                        "The mail server: smtps://mail.example.com, or smtp://mail.example.com:587 with STARTTLS. Only on this machine it "
+                        "may do without TLS.")
+                       .shaped("an smtp:// or smtps:// URL", [](std::string_view url) {
+                         return url.empty() || url.starts_with("smtp://") || url.starts_with("smtps://");
+                       }));
+  bind(s.smtp.from, text("notify.smtp.from", "The sender's address.").shaped("an address such as cafe@example.com", [](std::string_view a) {
+    return a.empty() || is_email_address(a);
+  }));
+  bind(s.smtp.user, text("notify.smtp.user", "Who signs in at the mail server. Empty: nobody."));
+  bind(s.smtp.password, text("notify.smtp.password", "The password of that user.").kept_secret());
+  bind(s.smtp.ca_file,
+       text("notify.smtp.caFile", "A PEM file of CA certificates for the mail server, beside those that the system trusts."));
+  bind(s.smtp.timeout, integer("notify.smtp.timeoutMs", 10, 10 * minute_ms, "How long one e-mail may take.").in("ms"));
   bind(s.runtime.notify_retry_min,
        integer("notify.retryMinMs", 1, hour_ms, "Pause before a receiver that failed is tried again. It doubles with each failure.")
            .in("ms"));
@@ -445,6 +462,12 @@ void bind_shop(const binder& bind, node_settings& n) {
             "month. The same for all nodes of a cluster.")
            .shaped("a name of the IANA time zone database, such as Asia/Seoul (Debian's package tzdata has it)", is_time_zone));
   bind.also(n.http.time_zone, "shop.timeZone");
+  bind(n.http.currency, text("shop.currency", "In which the pages show money, say KRW. Empty: as plain numbers.")
+                            .shaped("a currency code of ISO 4217, such as KRW", is_currency));
+  bind(n.country, text("shop.country",
+                       "The country of phone numbers that come without a country code. Set it before the first order, and the same for all "
+                       "nodes of a cluster. Empty: any text is taken as it is sent.")
+                      .shaped("a country code of ISO 3166, such as KR", is_country));
 }
 
 void bind_settings(const binder& bind, node_settings& n) {
@@ -452,6 +475,7 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_data(bind, n);
   bind_journal(bind, n.runtime);
   bind_runtime(bind, n.runtime, n.http);
+  bind.also(n.http.sum_rows_max, "runtime.sortRowsMax");
   bind_books(bind, n.runtime);
   bind_notifications(bind, n);
   bind_postgresql(bind, n.postgresql);
@@ -500,6 +524,12 @@ registry runtime_settings() {
   r.require([](const values& v) -> std::optional<std::string> {
     if (v.get_text("notify.adapter") != "webhook" || !v.get_text("notify.webhookUrl").empty()) return std::nullopt;
     return "notify.adapter is webhook, but notify.webhookUrl is not set";
+  });
+  r.require([](const values& v) -> std::optional<std::string> {
+    for (const std::string needed : {"notify.smtp.url", "notify.smtp.from"})
+      if (v.get_text("notify.adapter") == "smtp" && v.get_text(needed).empty())
+        return "notify.adapter is smtp, but " + needed + " is not set";
+    return std::nullopt;
   });
   r.require([](const values& v) -> std::optional<std::string> {
     const auto& origins = v.get_list("http.corsOrigins");

@@ -9,6 +9,7 @@
 #include "actors/settings.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "app/outbound/postgresql/settings.hpp"
+#include "app/outbound/smtp.hpp"
 #include "app/outbound/webhook.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/trace.hpp"
@@ -20,15 +21,17 @@
 
 namespace crema::config {
 
-enum class notify_adapter : std::uint8_t { log, webhook };
+enum class notify_adapter : std::uint8_t { log, webhook, smtp };
 
 struct node_settings {
   std::string data_directory = "./data";
   std::string time_zone = "UTC";
+  std::string country = "KR";
   storage::node_store_options store;
   actors::runtime_settings runtime;
   notify_adapter notify_by = notify_adapter::log;
   outbound::webhook_settings webhook;
+  outbound::smtp_settings smtp;
   telemetry::trace_settings traces;
   outbound::otlp_settings otlp;
   outbound::postgresql_settings postgresql;

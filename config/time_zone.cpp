@@ -11,7 +11,9 @@ namespace crema::config {
 
 namespace {
 
+// cctz also takes the path of a file, and "localtime". Those may mean another zone on each node.
 std::optional<cctz::time_zone> find_time_zone(const std::string& name) {
+  if (name.empty() || name[0] < 'A' || name[0] > 'Z' || name.find_first_of(".:") != std::string::npos) return std::nullopt;
   cctz::time_zone zone;
   return cctz::load_time_zone(name, &zone) ? std::optional(zone) : std::nullopt;
 }

@@ -58,7 +58,9 @@ struct server_settings {
   std::uint32_t cors_max_age_s = 600;
 
   // ---- pages of its own
-  std::string time_zone = "UTC";     ///< by which the pages tell days and months
+  std::string time_zone = "UTC";  ///< by which the pages tell days and months
+  std::string currency;           ///< in which they show money
+  std::uint32_t sum_rows_max = 100000;
   std::span<const page_file> pages;  ///< what browsers are shown; none: the build left them out
 
   // ---- times

@@ -30,6 +30,8 @@ LIBRARIES = {
     "openssl/": "OpenSSL",
     "curl/": "libcurl",
     "cctz/": "cctz",
+    "phonenumbers/": "libphonenumber",
+    "unicode/": "ICU",
     "cjose/": "cjose",
     "catch2/": "Catch2",
     "sanitizer/": "the sanitizers",
@@ -37,7 +39,7 @@ LIBRARIES = {
     "postgresql/": "libpq",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
-SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/otlp_exporter.hpp", "app/outbound/postgresql/settings.hpp", "app/outbound/webhook.hpp", "storage/node_store.hpp",
+SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/otlp_exporter.hpp", "app/outbound/postgresql/settings.hpp", "app/outbound/smtp.hpp", "app/outbound/webhook.hpp", "storage/node_store.hpp",
             "base/telemetry/log.hpp", "base/telemetry/trace.hpp")
 STORES = ("storage/lmdb/", "storage/memory/", "storage/faulty/faulty_store")
 
@@ -62,7 +64,7 @@ RULES = {
     "base/telemetry": Rule(["behaviors/core", "base/telemetry"],
                       only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     # The structs that each part keeps its settings in are filled where the settings are listed.
-    "config": Rule(["behaviors", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/time_zone.cpp"}, headers=SETTINGS),
+    "config": Rule(["behaviors", "config"], ["nlohmann/json", "libphonenumber", "ICU"], only={"cctz": lambda path: path == "config/time_zone.cpp"}, headers=SETTINGS),
     "app/cli": Rule(["behaviors", "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
     # Ports only: which store is behind them is the composition root's business. And no system's own words.
     "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash"], not_folders=STORES),

@@ -14,7 +14,7 @@ if ! command -v apt-get >/dev/null; then
 This machine has no apt-get. Run Crema in a container instead: docker compose up
 Or install these yourself, and then start with CREMA_INSTALL=no: a C++20 compiler (g++ 12 or newer), CMake 3.25, Ninja, pkg-config, Rust 1.85 with
 cargo, protoc, Node.js 18 with npm, curl, and the libraries CAF 0.17, Boost.URL 1.81, LMDB, nlohmann/json, spdlog, CLI11, prometheus-cpp, xxHash,
-zstd, zlib, OpenSSL 3, cctz, cjose, libcurl, jemalloc, libsystemd and libpq.
+zstd, zlib, OpenSSL 3, cctz, libphonenumber, ICU, cjose, libcurl, jemalloc, libsystemd and libpq.
 END
   exit 1
 fi
@@ -24,14 +24,14 @@ build_packages=(
   g++ cmake ninja-build ccache mold pkg-config curl ca-certificates
   libcaf-dev liblmdb-dev 'libboost-url-dev|libboost-url1.81-dev' libspdlog-dev nlohmann-json3-dev libcli11-dev libcctz-dev tzdata
   prometheus-cpp-dev catch2 libxxhash-dev libzstd-dev zlib1g-dev libssl-dev libcjose-dev libcurl4-openssl-dev libjemalloc-dev libsystemd-dev libpq-dev
-  protobuf-compiler
+  protobuf-compiler libphonenumber-dev libphonenumber8 libprotobuf-dev libabsl-dev libicu-dev
 )
 # Debian 12 and Ubuntu 24.04 have a new Rust beside their old one. One from elsewhere will do, and refuses theirs beside itself.
 "$here/find-rust.sh" >/dev/null 2>&1 || build_packages+=('cargo-web|cargo-1.85|cargo')
 # For the browser pages. A nodejs from elsewhere brings its own npm, and refuses Debian's beside it.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
 test_packages=(
-  python3 python3-pytest python3-requests python3-jsonschema python3-yaml
+  python3 python3-pytest python3-requests python3-jsonschema python3-yaml python3-aiosmtpd
   siege httpie wrk haproxy nginx sslscan nmap procps openssl git iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
   python3-venv
@@ -58,7 +58,11 @@ wanted=("${build_packages[@]}")
 [[ "${1:-}" == package ]] && wanted+=("${package_packages[@]}")
 
 installed=$(dpkg-query -W -f '${binary:Package} ${db:Status-Status}\n' | sed -n 's/^\([^: ]*\)[^ ]* installed$/\1/p')
+# Debian 12's libphonenumber-dev depends on Boost 1.74, and would remove the build's Boost. Its headers need neither, so they are unpacked.
+unpacked=${CREMA_UNPACKED_HEADERS:-/usr/local/include/crema}
+needs_unpacking() { is_there libboost-url1.81-dev || [[ " ${names[*]-} " == *" libboost-url1.81-dev "* ]]; }
 is_there() { grep -qx -- "$1" <<<"$installed"; }
+needs_unpacking && [[ -d $unpacked/phonenumbers ]] && installed+=$'\nlibphonenumber-dev'
 
 missing=()
 for package in "${wanted[@]}"; do
@@ -70,8 +74,9 @@ done
 
 # Of what is missing, what this distribution has: in `names`.
 choose_names() {
-  names=()
+  names=() unpack=
   for package in "${missing[@]}"; do
+    [[ $package == libphonenumber-dev ]] && needs_unpacking && unpack=yes && continue
     IFS='|' read -ra any <<<"$package"
     for one in "${any[@]}"; do
       [[ $(LC_ALL=C apt-cache policy "$one") == *"Candidate: "[0-9]* ]] && names+=("$one") && continue 2
@@ -84,7 +89,8 @@ as_root=()
 if [[ $(id -u) -ne 0 ]]; then
   if ! command -v sudo >/dev/null; then
     choose_names
-    echo "Packages are missing, and only root can install them: apt-get install ${names[*]}" >&2
+    [[ -z $unpack ]] && by="apt-get install ${names[*]}" || by="$here/install-deps.sh $*"
+    echo "Packages are missing, and only root can install them: $by" >&2
     exit 1
   fi
   as_root=(sudo)
@@ -101,6 +107,14 @@ until "${apt_get[@]}" -qq update >"$log" 2>&1; do
 done
 
 choose_names
+if [[ -n $unpack ]]; then
+  echo "Unpacking the headers of libphonenumber-dev into $unpacked" >&2
+  download=$(mktemp -d)
+  trap 'rm -rf "$log" "$download"' EXIT
+  (cd "$download" && apt-get -qq download libphonenumber-dev && dpkg-deb -x ./*.deb .) >"$log" 2>&1 || { cat "$log" >&2; exit 1; }
+  "${as_root[@]}" install -d "$unpacked"
+  "${as_root[@]}" cp -r --preserve=mode "$download/usr/include/phonenumbers" "$unpacked"
+fi
 [[ ${#names[@]} -eq 0 ]] && exit 0
 echo "Installing ${#names[@]} packages, which takes one to three minutes: ${names[*]}" >&2
 if ! "$here/with-progress.sh" "Installing packages" "${apt_get[@]}" -q -o DPkg::Lock::Timeout=1800 install -y --no-install-recommends "${names[@]}"; then

@@ -11,7 +11,10 @@ namespace crema::actors {
 
 namespace {
 
-struct go_on {};  // entity → itself: a slowed delivery's time has come
+struct go_on {};    // entity → itself: a slowed delivery's time has come
+struct caught_up {  // to an entity that waits for reference data
+  std::optional<rejection> why_not;
+};
 constexpr milliseconds look_whether_over_every{100};
 
 std::vector<value> concatenated(const std::vector<value>& a, const std::vector<value>& b) {
@@ -25,6 +28,7 @@ std::vector<value> concatenated(const std::vector<value>& a, const std::vector<v
 }  // namespace crema::actors
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::go_on)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::caught_up)
 
 namespace crema::actors {
 
@@ -46,6 +50,7 @@ caf::behavior entity::make_behavior() {
         show_progress();
       },
       [this](go_on) { go_on_with_slowed(); },
+      [this](const caught_up& c) { on_caught_up(c.why_not); },
       [this](become_aggregate& m, delivery_ptr& d) {
         become(m);
         receive(std::move(d));
@@ -169,6 +174,28 @@ void entity::go_on_with_slowed() {
   show_progress();
 }
 
+void entity::await_reference_data(delivery_ptr d) {
+  busy_ = true;
+  make_obstacle().slowed = std::move(d);
+  shared_.references->renew([self = caf::actor_cast<caf::actor_addr>(this)](std::optional<rejection> why) {
+    if (const auto waiting = caf::actor_cast<caf::actor>(self)) caf::anon_send(waiting, caught_up{std::move(why)});
+  });
+}
+
+void entity::on_caught_up(const std::optional<rejection>& why_not) {
+  auto d = std::exchange(obstacle_->slowed, nullptr);
+  busy_ = false;
+  if (why_not) record_handled(*d, true, name_of(why_not->kind));
+  if (!why_not)
+    decide_and_act(std::move(d), nullptr, true);
+  else if (must_arrive(*d))
+    report_failure(std::move(d), why_not->detail, false);
+  else
+    refuse(d, *why_not);
+  handle_backlog();
+  show_progress();
+}
+
 // True: an injected fault has the delivery now.
 bool entity::struck(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
@@ -216,7 +243,7 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
   return std::nullopt;
 }
 
-void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far) {
+void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up) {
   busy_ = false;
   if (!so_far) {
     if (auto why = precondition(*d)) {
@@ -233,8 +260,11 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far) {
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("nobody handles " + std::string(d->payload.type().name));
-    auto decided = handler->decide(state_.data(), d->payload.data(), shared_.circumstances(who_.id, exists(), replies));
-    if (!decided) {
+    reference_data::reading references(*shared_.references);
+    auto decided = handler->decide(state_.data(), d->payload.data(), shared_.circumstances(who_.id, exists(), replies, references));
+    if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
+      await_reference_data(std::move(d));
+    } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {

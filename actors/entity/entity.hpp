@@ -98,7 +98,9 @@ class entity : public base_actor {
   bool struck(delivery_ptr& d);
   void go_on_with_slowed();
   std::optional<rejection> precondition(const delivery& d) const;
-  void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far);
+  void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up = false);
+  void await_reference_data(delivery_ptr d);
+  void on_caught_up(const std::optional<rejection>& why_not);
   void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});

@@ -85,7 +85,8 @@ void entity::on_seen(const seen_elsewhere& seen) {
   } else {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
-    const auto g = shared_.circumstances(seen.id, row.has_value(), {});
+    reference_data::reading references(*shared_.references);
+    const auto g = shared_.circumstances(seen.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (!decided)
       r.refused = std::move(decided.why());

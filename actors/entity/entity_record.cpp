@@ -146,6 +146,7 @@ bool entity::record(const delivery_ptr& d, const outcome& o, const tickets& held
   const auto before = std::make_tuple(state_, version_);
   state_ = next;
   version_ = r.version;
+  if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->invalidate(); });
   release_answer(request, d);
   std::shared_ptr<const storage::journal_record> written;
   if (!append(std::move(request), d, written)) {

@@ -248,10 +248,9 @@ void notifier::post(letter l) {
   l.began_us = shared_.time.steady_us();
   if (l.again) ++again_in_flight_;
   const auto& id = l.message->known_as();
-  const auto* n = l.message->payload.as<notification>();
   outgoing_notification out{
-      shared_.system.name + "-" + shared_.history + "-" + std::to_string(id.sequence) + "-" + std::to_string(id.index), n->to, n->text,
-      l.span};
+      *l.message->payload.as<notification>(),
+      shared_.system.name + "-" + shared_.history + "-" + std::to_string(id.sequence) + "-" + std::to_string(id.index), l.span};
   in_flight_.emplace(number, std::move(l));
   sink_->deliver(std::move(out), [to = home_, number](delivery_report r) { to->tell({number, std::move(r)}); });
 }

@@ -17,6 +17,7 @@
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/pending.hpp"
 #include "actors/runtime/record_ages.hpp"
+#include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/status.hpp"
 #include "actors/settings.hpp"
@@ -40,9 +41,10 @@ struct services {
   telemetry::metrics& metrics;
   fault_board& faults;
   random_source random;
-  read_elsewhere read;  ///< set before any actor runs, as the next one
+  read_elsewhere read;  ///< set before any actor runs, as the next three
   std::function<void(const message_batch&)> send_to_shard;
   const storage::homes* homes = nullptr;
+  std::shared_ptr<reference_data> references;
   const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
   const std::string history;           ///< id of the history that the journal continues
   record_ages ages;
@@ -90,9 +92,9 @@ struct services {
     return {now};
   }
   /// What a rule is told beside its state and its command.
-  given circumstances(std::uint64_t id, bool exists, std::span<const value> replies) {
+  given circumstances(std::uint64_t id, bool exists, std::span<const value> replies, lookups& look_up) {
     const auto now = record_time();
-    return {now, settings.local_time(now), id, exists, &settings.system, replies};
+    return {now, settings.local_time(now), id, exists, &settings.system, replies, &look_up};
   }
   timestamp last_record_time() const noexcept { return {last_record_ms_.load(std::memory_order_relaxed)}; }
   /// Whether the answer to an idempotency key is over that was recorded then: by the wall clock, and in time that nodes have worked, too.

@@ -438,6 +438,7 @@ class command_line {
         "A time keeps all up to the last record that is not later. Where the clock was set back, it may have come more than\n"
         "once: then the offsets to choose from are told. An offset or a time that is not in the journal is refused, with the\n"
         "range that is. Of a damaged backup, only the journal has to be readable up to --to: all else is made anew.\n"
+        "Phone numbers get one spelling, by the shop.country that the data were served with, unless you set another.\n"
         "Examples:\n  crema restore /var/backups/crema-1 --data ./data-restored\n"
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"

@@ -11,6 +11,7 @@
 #include "base/tls/trial_certificates.hpp"
 #include "behaviors/systems.hpp"
 #include "config/settings.hpp"
+#include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/identity/machines.hpp"
 #include "http/identity/trial_tokens.hpp"
@@ -19,6 +20,7 @@
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/spellings.hpp"
 
 namespace crema::commands {
 
@@ -96,7 +98,7 @@ int verify(const cli::verify_options& options) {
 }
 
 int restore(const cli::restore_options& options) {
-  const auto system = find_system(options.system);
+  auto system = find_system(options.system);
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
@@ -104,18 +106,22 @@ int restore(const cli::restore_options& options) {
     storage::require_readable(shard, target);
     from.push_back(storage::open_node_store(shard, to_read(store_options_of(options.settings))));
   }
+  const auto noted = options.settings.origin("shop.country") == "default" ? storage::country_of(*from.front()->read()) : std::nullopt;
+  system.formats = config::formats_of(system, noted.value_or(options.settings.get_text("shop.country")));
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.why_not_in_shards() : ""; !why.empty()) storage::refuse_format("--shards: " + why);
   const storage::data_source source(from);
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall());
   storage::eraser forgets(system, options.forget, process::random_number(), {before, then});
-  const auto say_forgotten = [&] {
+  const auto say_changes = [&](const storage::restore_report& r) {
+    if (r.respelled > 0)
+      std::cout << "rewritten: " << r.respelled << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
     if (forgets.has_work()) std::cout << "forgotten: what is personal in " << forgets.aggregates() << " aggregates\n";
   };
   if (options.dry_run) {
     const auto plan = storage::plan_restore(source, system, upto, storage::progress_to_stderr, &forgets);
     std::cout << "would restore " << storage::to_text(plan);
-    say_forgotten();
+    say_changes(plan);
     return cli::ok;
   }
   if (then > 1 && std::filesystem::exists(directory / storage::data_file_name))
@@ -126,7 +132,7 @@ int restore(const cli::restore_options& options) {
   const auto report = storage::restore(source, storage::data_target(to), system, process::random_number(), upto,
                                        storage::progress_to_stderr, forgets.has_work() ? &forgets : nullptr);
   std::cout << "restored into " << directory.string() << ": " << storage::to_text(report);
-  say_forgotten();
+  say_changes(report);
   if (then > 1)
     std::cout << "A cluster begins with it: crema serve --node n1 --cluster-listen HOST:PORT --data " << directory.string()
               << " --set cluster.shards=" << then << '\n';

@@ -18,6 +18,7 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/permissions.hpp"
 #include "behaviors/systems.hpp"
+#include "config/text_formats.hpp"
 #include "config/time_zone.hpp"
 #include "storage/directory/directory_contents.hpp"
 
@@ -99,6 +100,8 @@ telemetry::trace_settings trace_settings_of(const config::node_settings& s) {
 
 std::shared_ptr<notification_sink> sink_of(const config::node_settings& s, const shared_parts& shared) {
   if (s.notify_by == config::notify_adapter::log) return std::make_shared<actors::log_sink>();
+  if (s.notify_by == config::notify_adapter::smtp)
+    return std::make_shared<outbound::smtp_sink>(shared.client, s.smtp, std::make_shared<actors::log_sink>());
   return std::make_shared<outbound::webhook_sink>(shared.client, s.webhook);
 }
 
@@ -108,12 +111,14 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
   if (s.notify_by == config::notify_adapter::log) r.notify_concurrent_max = actors::log_sink::lines_max;
   r.seed = process::random_number();
   r.local_time = config::local_time_in(s.time_zone);
+  r.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   return r;
 }
 
 // With the permissions that its operator has given in place of its own.
 system_declaration system_of(const config::values& v, const std::string& name, const std::string& scope) {
   auto system = find_system(name);
+  system.formats = config::formats_of(system, v.get_text("shop.country"));
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
   if (!scope.empty()) throw config::config_error("security.permissionsFile is set, and is of one system: name it instead of --all");

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <stdexcept>
 
+#include "actors/runtime/reference_data.hpp"
 #include "base/process/random.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/directory/directory_contents.hpp"
@@ -47,6 +48,7 @@ sharded_system::sharded_system(clustered_system::parts p)
           done(door_->get(from, id));
       });
     };
+    of_shard.node.catch_up = [this](auto go) { door_->await_linearizable(std::move(go)); };
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.homes = homes_.get();
     of_shard.node.copy = p.make_copy({shard, shards});
@@ -56,8 +58,9 @@ sharded_system::sharded_system(clustered_system::parts p)
     of_shard.connect = [links = links_, shard](cluster::link_events events) { return links->open(shard, std::move(events)); };
     doors.push_back(&shards_.emplace_back(std::move(of_shard)).door());
   }
-  door_ = std::make_unique<cluster::sharded_door>(std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(),
-                                                  [this](auto go) { await_cut(std::move(go)); });
+  door_ = std::make_unique<cluster::sharded_door>(
+      std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(), [this](auto go) { await_cut(std::move(go)); },
+      [this](auto go) { outlast_leases(std::move(go)); });
 }
 
 void sharded_system::start() {
@@ -98,6 +101,7 @@ void sharded_system::run(const std::stop_token& stop) {
     }
     keep_up();
     look_at_cuts();
+    release_answers();
     if (std::chrono::steady_clock::now() < spread_at) continue;
     spread_leaders();
     spread_at = std::chrono::steady_clock::now() + spread_every;
@@ -143,6 +147,27 @@ void sharded_system::look_at_cuts() {
     c.go(now < c.until ? std::nullopt
                        : std::optional(rejection{
                              rejection_kind::stopped, "A shard has no leader, so no moment of all is known; ask again.", {}, 1000}));
+}
+
+void sharded_system::outlast_leases(std::function<void()> go) {
+  constexpr auto longest = actors::reference_data::lease * 11 / 10;  // another node's clock may run slower
+  {
+    const std::lock_guard lock(mutex_);
+    held_answers_.emplace_back(std::chrono::steady_clock::now() + longest, std::move(go));
+    is_behind_ = true;
+  }
+  woken_.notify_one();
+}
+
+void sharded_system::release_answers() {
+  std::vector<std::function<void()>> due;
+  {
+    const std::lock_guard lock(mutex_);
+    for (; !held_answers_.empty() && held_answers_.front().first <= std::chrono::steady_clock::now(); held_answers_.pop_front())
+      due.push_back(std::move(held_answers_.front().second));
+    is_behind_ = is_behind_ || !held_answers_.empty();
+  }
+  for (const auto& go : due) go();
 }
 
 // Each shard has a node of its own where there are enough, so that all of them carry out changes.

@@ -35,6 +35,8 @@ class sharded_system {
   void keep_up();
   void await_cut(std::function<void(std::optional<rejection>)> go);
   void look_at_cuts();
+  void outlast_leases(std::function<void()> go);
+  void release_answers();
   void spread_leaders();
 
   const std::string node_;
@@ -52,7 +54,8 @@ class sharded_system {
     std::chrono::steady_clock::time_point until;
     std::function<void(std::optional<rejection>)> go;
   };
-  std::vector<cut> cuts_;  // for which somebody waits
+  std::vector<cut> cuts_;                                                                             // for which somebody waits
+  std::deque<std::pair<std::chrono::steady_clock::time_point, std::function<void()>>> held_answers_;  // until then; in order
   std::vector<std::unique_ptr<subscription>> wakes_;
   std::jthread thread_;
 };

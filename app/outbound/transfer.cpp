@@ -76,13 +76,25 @@ transfer::~transfer() {
 
 void transfer::prepare() {
   curl_easy_setopt(easy_, CURLOPT_URL, request_.url.c_str());
-  curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
-  curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(easy_, CURLOPT_USERAGENT, "crema/" CREMA_VERSION);
   curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_);
   if (request_.past_proxies) curl_easy_setopt(easy_, CURLOPT_PROXY, "");
+  curl_easy_setopt(easy_, CURLOPT_WRITEFUNCTION, &transfer::on_body);
+  curl_easy_setopt(easy_, CURLOPT_WRITEDATA, this);
+  curl_easy_setopt(easy_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
+  curl_easy_setopt(easy_, CURLOPT_CAINFO, nullptr);
+  set_trust();
+  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &transfer::on_tls);
+  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, this);
+  request_.mail ? prepare_mail(*request_.mail) : prepare_http();
+  set_time_limits();
+}
+
+void transfer::prepare_http() {
+  curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
+  curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   if (request_.method == "POST" || !request_.body.empty()) {
     curl_easy_setopt(easy_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
     curl_easy_setopt(easy_, CURLOPT_POSTFIELDS, request_.body.c_str());
@@ -91,15 +103,29 @@ void transfer::prepare() {
   curl_easy_setopt(easy_, CURLOPT_HEADERFUNCTION, &transfer::on_header);
   curl_easy_setopt(easy_, CURLOPT_HEADERDATA, this);
   curl_easy_setopt(easy_, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-  curl_easy_setopt(easy_, CURLOPT_WRITEFUNCTION, &transfer::on_body);
-  curl_easy_setopt(easy_, CURLOPT_WRITEDATA, this);
-  curl_easy_setopt(easy_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  curl_easy_setopt(easy_, CURLOPT_CAINFO, nullptr);
-  set_trust();
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &transfer::on_tls);
-  curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, this);
   set_headers(true);
-  set_time_limits();
+}
+
+void transfer::prepare_mail(const smtp_envelope& mail) {
+  curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+  curl_easy_setopt(easy_, CURLOPT_USE_SSL, static_cast<long>(mail.needs_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+  curl_easy_setopt(easy_, CURLOPT_MAIL_FROM, mail.from.c_str());
+  headers_ = curl_slist_append(nullptr, mail.to.c_str());
+  curl_easy_setopt(easy_, CURLOPT_MAIL_RCPT, headers_);
+  if (!mail.user.empty()) {
+    curl_easy_setopt(easy_, CURLOPT_USERNAME, mail.user.c_str());
+    curl_easy_setopt(easy_, CURLOPT_PASSWORD, mail.password.c_str());
+  }
+  curl_easy_setopt(easy_, CURLOPT_UPLOAD, 1L);
+  curl_easy_setopt(easy_, CURLOPT_READFUNCTION, &transfer::on_read);
+  curl_easy_setopt(easy_, CURLOPT_READDATA, this);
+}
+
+std::size_t transfer::on_read(char* bytes, std::size_t size, std::size_t n, void* self) {
+  auto& t = *static_cast<transfer*>(self);
+  const auto copied = t.request_.body.copy(bytes, size * n, t.sent_bytes_);
+  t.sent_bytes_ += copied;
+  return copied;
 }
 
 // libcurl does not know the store that on_tls gives it. It uses a connection again where the paths of the CAs are the same, so each trust
@@ -176,7 +202,7 @@ answer transfer::run(request r, piece_taker on_piece) {
 // Neither 1xx nor half a header is an answer.
 unsigned transfer::status() const {
   const auto s = info<long>(easy_, CURLINFO_RESPONSE_CODE);
-  return header_done_ ? static_cast<unsigned>(s) : 0;
+  return header_done_ || request_.mail ? static_cast<unsigned>(s) : 0;
 }
 
 std::string transfer::trouble_of(CURLcode result) const {
@@ -258,14 +284,15 @@ CURLcode transfer::on_tls(CURL*, void* ssl_context, void* self) {
   return CURLE_OK;
 }
 
-void check_url(const named_text& url) {
+void check_url(const named_text& url, const std::string& scheme) {
   const auto refuse = [&](const std::string& why) { throw std::invalid_argument(url.name + " " + why); };
-  if (url.value.find("://") == std::string::npos) refuse("is not a URL; it looks like https://host:port/path");
-  if (!url.value.starts_with("http://") && !url.value.starts_with("https://")) refuse("must begin with http:// or https://");
+  if (url.value.find("://") == std::string::npos) refuse("is not a URL; it looks like " + scheme + "s://host:port/path");
+  if (!url.value.starts_with(scheme + "://") && !url.value.starts_with(scheme + "s://"))
+    refuse("must begin with " + scheme + ":// or " + scheme + "s://");
   const auto host_at = url.value.find("://") + 3;
   if (host_at == url.value.size() || url.value[host_at] == '/' || url.value[host_at] == ':') refuse("names no host");
   url_parts parts;
-  if (!parts.read(url.value)) refuse("is not a URL; it looks like https://host:port/path");
+  if (!parts.read(url.value)) refuse("is not a URL; it looks like " + scheme + "s://host:port/path");
   if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) refuse("must hold no user and no password");
 }
 
@@ -273,7 +300,7 @@ bool is_loopback(const std::string& url) {
   url_parts parts;
   if (!parts.read(url)) return false;
   const auto host = parts.part(CURLUPART_HOST);
-  return host == "localhost" || host == "[::1]" || host.starts_with("127.");
+  return host == "localhost" || host == "[::1]" || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
 
 }  // namespace crema::outbound

@@ -1,5 +1,5 @@
-// One HTTP exchange with somebody's server, as libcurl carries it out. Start here: client.hpp has many under way on one thread,
-// app/cli/http_client.hpp waits for one.
+// One HTTP exchange with somebody's server, or one e-mail, as libcurl carries it out. Start here: client.hpp has many under way on one
+// thread, app/cli/http_client.hpp waits for one.
 //
 // HTTP/1.1; proxies as the usual environment variables say (http_proxy, https_proxy, all_proxy, no_proxy); TLS 1.2 or newer, where the
 // certificate is made out to the host and comes from a CA of request::trusted. A redirect is followed where it keeps the method (307,
@@ -25,6 +25,12 @@ namespace crema::outbound {
 
 using std::chrono::milliseconds;
 
+struct smtp_envelope {
+  std::string from, to;
+  std::string user, password;  ///< empty: nobody signs in
+  bool needs_tls = true;
+};
+
 struct request {
   std::string method = "POST";
   std::string url{};
@@ -38,6 +44,7 @@ struct request {
   std::size_t body_bytes_max = 64U << 10U;  ///< of the answer; beyond it the exchange ends
   bool past_proxies = false;                ///< goes straight to its server, whatever the environment says
   std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< told of each header field of what it answers
+  std::optional<smtp_envelope> mail{};  ///< set: the body is an e-mail, and the answer's status the last reply of SMTP
 };
 
 struct answer {
@@ -74,6 +81,8 @@ class transfer {
 
  private:
   void prepare();
+  void prepare_http();
+  void prepare_mail(const smtp_envelope& mail);
   void set_trust();
   void set_headers(bool with_secrets);
   void set_time_limits();
@@ -85,15 +94,16 @@ class transfer {
   bool tell_of_header(std::string_view line);
   static std::size_t on_header(char* bytes, std::size_t size, std::size_t n, void* self);
   static std::size_t on_body(char* bytes, std::size_t size, std::size_t n, void* self);
+  static std::size_t on_read(char* bytes, std::size_t size, std::size_t n, void* self);
   static CURLcode on_tls(CURL* easy, void* ssl_context, void* self);
 
   request request_;
   const piece_taker on_piece_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   CURL* easy_;
-  curl_slist* headers_ = nullptr;
+  curl_slist* headers_ = nullptr;  // of an e-mail: its recipient
   int redirects_ = 0;
-  std::size_t header_bytes_ = 0, body_bytes_ = 0;
+  std::size_t header_bytes_ = 0, body_bytes_ = 0, sent_bytes_ = 0;
   bool tls_begun_ = false, header_done_ = false, too_long_ = false;
   std::string body_;
   std::exception_ptr thrown_;
@@ -108,7 +118,7 @@ struct named_text {
   std::string name, value;
 };
 /// Throws std::invalid_argument with one sentence, which begins with the setting's name, where nothing can be sent to the URL.
-void check_url(const named_text& url);
+void check_url(const named_text& url, const std::string& scheme = "http");
 bool is_loopback(const std::string& url);
 
 }  // namespace crema::outbound

@@ -16,6 +16,13 @@ std::string body_of(const outgoing_notification& n) {
   append_json_text(body, n.to);
   body += ",\"text\":";
   append_json_text(body, n.text);
+  if (!n.language.empty()) append_json_text(body += ",\"language\":", n.language);
+  if (!n.email.empty()) append_json_text(body += ",\"email\":", n.email);
+  if (!n.about.empty()) {
+    append_json_text(body += ",\"data\":{", n.about + "Id");
+    append_json_text(body += ":" + std::to_string(n.number) + ",\"status\":", n.status);
+    body += "}";
+  }
   body += "}";
   return body;
 }

@@ -1,4 +1,4 @@
-// Notifications as POSTs to somebody's HTTP server: `{"id": …, "to": …, "text": …}` with `Idempotency-Key: <id>`, `traceparent` and
+// Notifications as POSTs to somebody's HTTP server: JSON (docs/settings.md) with `Idempotency-Key: <id>`, `traceparent` and
 // `tracestate`, and signed where there is a key.
 //
 // An answer 2xx means delivered. 408, 425, 429, 5xx, a redirect that is not followed, and no answer mean "not now": it is tried again

@@ -39,13 +39,16 @@ std::string signature_of(std::string_view signed_text, std::string_view key) {
   if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), bytes_of(signed_text), signed_text.size(), mac.data(), &length) ==
       nullptr)
     throw std::runtime_error("a notification could not be signed");
-  std::string text(4 * ((length + 2) / 3) + 1, '\0');
-  text.resize(
-      static_cast<std::size_t>(EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), mac.data(), static_cast<int>(length))));
-  return "v1," + text;
+  return "v1," + to_base64({reinterpret_cast<const char*>(mac.data()), length});
 }
 
 }  // namespace
+
+std::string to_base64(std::string_view bytes) {
+  std::string text(4 * ((bytes.size() + 2) / 3), '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), bytes_of(bytes), static_cast<int>(bytes.size()));
+  return text;
+}
 
 webhook_signer::webhook_signer(std::string_view keys) {
   while (!keys.empty()) {

@@ -8,6 +8,9 @@
 
 namespace crema::outbound {
 
+/// RFC 4648, with padding, in one line.
+std::string to_base64(std::string_view bytes);
+
 /// Signs with each of its keys, so that a receiver can change from one to the other. Any thread.
 class webhook_signer {
  public:

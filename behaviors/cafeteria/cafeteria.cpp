@@ -5,22 +5,30 @@
 
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
+#include "behaviors/cafeteria/menu.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
+#include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
+#include "behaviors/cafeteria/shop.hpp"
 
 namespace crema::cafeteria {
 
 namespace {
 
-auto say(std::string text) {
-  return [text = std::move(text)](const auto& e) { return notification{e.phone_number, text}; };
+// An order and its drink have one number.
+auto say(std::string order_status, std::string english, std::string korean) {
+  return [=](const auto& e, const event_meta& m) {
+    const auto& text = e.language == spoken::ko ? korean : english;
+    return notification{e.phone_number, text, "order", m.number(), order_status, std::string(literal_of(e.language)), e.email};
+  };
 }
 
 }  // namespace
 
 system_declaration cafeteria() {
   system_builder s("cafeteria");
+  s.setting({"menu.productsMax", std::int64_t{500}, "Products that the menu may have. All of them are kept in memory.", 1, 1000});
 
   // Their order numbers them on disk: FROZEN, append only.
   s.context<order>("order", "order", "orders")
@@ -63,6 +71,27 @@ system_declaration cafeteria() {
 
   s.context("customercenter");
 
+  s.context<product>("menu", "product", "products")
+      .handles<add_product, change_product, remove_product>()
+      .records<product_added, product_changed, product_removed>()
+      .on_create<add_product>()
+      .on_patch<change_product>()
+      .on_remove<remove_product>()
+      .is_reference_data()
+      .lets("customer", {"read"})
+      .lets("barista", {"read"});
+
+  s.context<shop>("shop", "shop", "shops")
+      .handles<set_up_shop>()
+      .records<shop_set_up>()
+      .keyed_by<set_up_shop>([](const auto&) { return "shop"; })
+      .on_create<set_up_shop>()
+      .is_reference_data()
+      .lets("customer", {"read"})
+      .lets("barista", {"read"});
+
+  s.context("report");
+
   // Who tells whom.
   s.whenever<payment_approved>().tell<make_drink>();
 
@@ -91,13 +120,16 @@ system_declaration cafeteria() {
       .right("drinks", adds<drink_ordered>, takes<drink_canceled>(&was_known::was_known));
 
   // What the customer is told.
-  s.whenever<ordered>().notify("customercenter", say("Your Order is Ordered"));
-  s.whenever<receipted>().notify("customercenter", say("Your Order is Receipted"));
-  s.whenever<made>().notify("customercenter", say("Your Order is Made\nCome and Take it, Please!"));
-  s.whenever<put_back>().notify("customercenter", say("Your Order is Ordered again\nIt was not started yet"));
-  s.whenever<handed_over>().notify("customercenter", say("Your Order is HandedOver\nEnjoy it!"));
-  s.whenever<order_canceled>().notify("customercenter", say("Your Order is OrderCanceled"));
-  s.whenever<cancel_failed>().notify("customercenter", say("Your Order is already started. You cannot cancel!!"));
+  const auto* const center = "customercenter";
+  s.whenever<ordered>().notify(center, say("Ordered", "Your Order is Ordered", "주문이 접수되었습니다"));
+  s.whenever<receipted>().notify(center, say("Receipted", "Your Order is Receipted", "음료를 만들고 있습니다"));
+  s.whenever<made>().notify(center, say("Made", "Your Order is Made\nCome and Take it, Please!", "음료가 준비되었습니다\n찾아가 주세요!"));
+  s.whenever<put_back>().notify(
+      center, say("Ordered", "Your Order is Ordered again\nIt was not started yet", "주문이 다시 대기 중입니다\n아직 만들기 전입니다"));
+  s.whenever<handed_over>().notify(center, say("HandedOver", "Your Order is HandedOver\nEnjoy it!", "음료를 전달했습니다\n맛있게 드세요!"));
+  s.whenever<order_canceled>().notify(center, say("OrderCanceled", "Your Order is OrderCanceled", "주문이 취소되었습니다"));
+  s.whenever<cancel_failed>().notify(
+      center, say("CancelFailed", "Your Order is already started. You cannot cancel!!", "이미 만들기 시작해서 취소할 수 없습니다"));
 
   // What people look at. Numbered like the contexts: FROZEN, append only.
   s.view<mypage>("customercenter", "mypage", "mypages")
@@ -116,6 +148,17 @@ system_declaration cafeteria() {
       .finder("findByPhoneNumber", &sale_page::phone_number)
       .finder(std::string(ledger_finder), &sale_page::phone_number, &sale_page::yyyymm)
       .lets_own("customer", &sale_page::phone_number, {"read"});
+
+  s.view<daily_sale>("report", "dailySale", "dailySales")
+      .takes<payment_approved, payment_canceled>()
+      .finder("findByYyyymm", &daily_sale::yyyymm)
+      .finder("findByDay", &daily_sale::day)
+      .finder(std::string(daily_sale_finder), &daily_sale::day, &daily_sale::product_name)
+      .sum("sumOfMonth", "findByYyyymm")
+      .sum("sumOfMonthByDay", "findByYyyymm", &daily_sale::day)
+      .sum("sumOfMonthByProduct", "findByYyyymm", &daily_sale::product_name)
+      .sum("sumOfMonthByDayAndProduct", "findByYyyymm", &daily_sale::day, &daily_sale::product_name)
+      .sum("sumOfDayByProduct", "findByDay", &daily_sale::product_name);
 
   return std::move(s).build();
 }

@@ -21,24 +21,24 @@ struct was_known {
 
 using drink_facts = facts<order_id, phone_number, product_name, qty, create_time, status<drink_status>>;
 
-struct drink_ordered : event<"DrinkOrdered", drink_facts> {};
-struct receipted : event<"Receipted", drink_facts> {};
-struct made : event<"Made", drink_facts> {};
+struct drink_ordered : event<"DrinkOrdered", drink_facts, hidden<contact>> {};
+struct receipted : event<"Receipted", drink_facts, hidden<contact>> {};
+struct made : event<"Made", drink_facts, hidden<contact>> {};
 /// It was started by mistake, and waits to be started again.
-struct put_back : event<"PutBack", drink_facts> {};
+struct put_back : event<"PutBack", drink_facts, hidden<contact>> {};
 /// The customer has it.
-struct handed_over : event<"HandedOver", drink_facts> {};
+struct handed_over : event<"HandedOver", drink_facts, hidden<contact>> {};
 struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known> {};
 /// The drink stays as it is; the order must take its cancel back.
-struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt> {};
+struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>> {};
 
 // ---- state. Its cancel_attempt is the last one that was answered with cancel_failed.
 
-struct drink : state<"drink", drink_facts, cancel_attempt> {};
+struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>> {};
 
 // ---- commands
 
-struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty> {};
+struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty, hidden<contact>> {};
 struct receipt_drink : command<"receipt_drink"> {};
 struct finish_drink : command<"finish_drink"> {};
 struct put_back_drink : command<"put_back_drink"> {};

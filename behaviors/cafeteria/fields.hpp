@@ -5,6 +5,7 @@
 #include <string>
 
 #include "behaviors/core/facts.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema::cafeteria {
 
@@ -24,8 +25,9 @@ struct phone_number {
     return {field<&phone_number::phone_number>("phoneNumber")
                 .must()
                 .length(1, 32)
+                .is_a(text_format::phone_number)
                 .is_personal()
-                .means("Whose order it is, and whom to tell about it.")
+                .means("Whose order it is, and whom to tell about it. Any usual spelling is taken.")
                 .such_as("\"01012345678\"")};
   }
 };
@@ -57,6 +59,31 @@ struct yyyymm {
                 .length(6, 6)
                 .means("The month in which it was paid, where the shop is.")
                 .such_as("\"202102\"")};
+  }
+};
+
+/// Where the shop is. 0: it was paid before days were counted.
+struct day_of_month {
+  std::int32_t day_of_month = 0;
+  static field_list fields() { return {field<&day_of_month::day_of_month>("dayOfMonth").hide()}; }
+};
+
+enum class spoken : std::uint8_t { en, ko };
+constexpr auto texts(spoken) { return one_of("en", "ko"); }
+
+/// How the customer wants to be told about this order.
+struct contact {
+  spoken language{};
+  std::string email{};
+  static field_list fields() {
+    const auto address = [](std::string_view sent) { return is_email_address(sent) ? std::optional<std::string>(sent) : std::nullopt; };
+    return {field<&contact::language>("language").means("Of the notifications. English where it is left out."),
+            field<&contact::email>("email")
+                .length(0, 254)
+                .is_personal()
+                .kept_as(address, "be an address such as \"kim@example.com\"",
+                         R"(^[A-Za-z0-9_+'=-]+(\.[A-Za-z0-9_+'=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$)")
+                .means("Where notifications go, if the shop sends e-mails. Never answered.")};
   }
 };
 

@@ -1,14 +1,16 @@
 #include "behaviors/cafeteria/order.hpp"
 
+#include "behaviors/cafeteria/menu.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 
 namespace crema::cafeteria {
 
 result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (g.exists) return rejection::already("order", "placed");
+  if (g.reply<payment_approved>()) return record_event<ordered>(c, create_time{g.now}, status{order_status::ordered});
+  if (auto why = check_against_menu(c, g)) return std::move(*why);
   const order_id number{g.number()};
-  if (!g.reply<payment_approved>()) return ask<approve_payment>(number, c).undone_by<void_payment>(number);
-  return record_event<ordered>(c, create_time{g.now}, status{order_status::ordered});
+  return ask<approve_payment>(number, c).undone_by<void_payment>(number);
 }
 
 result<outcome> decide(const order& s, const cancel_order&, const given& g) {

@@ -15,17 +15,17 @@ constexpr auto texts(order_status) { return one_of("Ordered", "OrderCanceled"); 
 
 using order_facts = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
 
-struct ordered : event<"Ordered", order_facts> {};
-struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt> {};
+struct ordered : event<"Ordered", order_facts, hidden<contact>> {};
+struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>> {};
 struct order_cancel_reverted : event<"OrderCancelReverted", order_facts> {};
 
 // ---- state
 
-struct order : state<"order", order_facts, cancel_attempt> {};
+struct order : state<"order", order_facts, cancel_attempt, hidden<contact>> {};
 
 // ---- commands
 
-struct place_order : command<"place_order", phone_number, product_name, qty, amt> {};
+struct place_order : command<"place_order", phone_number, product_name, qty, amt, contact> {};
 struct cancel_order : command<"cancel_order"> {};
 struct revert_cancel : command<"revert_cancel", order_id, cancel_attempt> {};
 

@@ -1,21 +1,23 @@
 #include "behaviors/cafeteria/payment.hpp"
 
 #include "behaviors/cafeteria/sale.hpp"
+#include "behaviors/cafeteria/shop.hpp"
 #include "behaviors/core/json.hpp"
 
 namespace crema::cafeteria {
 
 result<outcome> decide(const payment& s, const approve_payment& c, const given& g) {
   if (g.exists && s.status == payment_status::payment_canceled) return rejection::conflict("The payment of this order has been canceled.");
-  if (g.exists) return nothing().answering<payment_approved>(s);
+  if (g.exists) return nothing().answering<payment_approved>(c, s);
   const auto* counted = g.reply<sale_counted>();
   if (counted == nullptr) {
-    const yyyymm month{to_month_text(g.local)};
+    const yyyymm month{to_month_text(time_in_shop(g))};
     return ask<count_sale>(c, month).undone_by<uncount_sale>(c, month, voided{true});
   }
   // The month is the one in which the sale was counted: between the two decisions it may have changed.
   const yyyymm month = *counted;
-  return record_event<payment_approved>(c, month, create_time{g.now}, status{payment_status::payment_approved});
+  return record_event<payment_approved>(c, month, nearest_day(month, time_in_shop(g)), create_time{g.now},
+                                        status{payment_status::payment_approved});
 }
 
 // A canceled payment belongs to an order that did come to be; there is nothing of a failed chain in it.

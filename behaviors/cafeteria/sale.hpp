@@ -40,6 +40,10 @@ struct sale : state<"sale", phone_number, yyyymm, sum_amt, counted_orders> {};
 void evolve(sale&, const sale_counted&);
 void evolve(sale&, const sale_uncounted&);
 
+// For a restore that finds two spellings of one phone number, and makes one sale of their two.
+inline sale_counted restated(const sale& s, const sale_counted& e) { return compose<sale_counted>(e, sum_amt{s.sum_amt + e.amt}); }
+inline sale_uncounted restated(const sale& s, const sale_uncounted& e) { return compose<sale_uncounted>(e, sum_amt{s.sum_amt - e.amt}); }
+
 inline bool archived(const sale& s) { return s.orders == 0; }
 
 /// The text under which a sale is found: phone number, then month. The month's width is fixed, so no two pairs make one text.

@@ -36,6 +36,20 @@ namespace crema {
 using setting_value = std::variant<bool, std::int64_t, std::string>;
 using system_settings = std::map<std::string, setting_value, std::less<>>;
 
+/// One aggregate of a context that is declared as reference data.
+struct reference_row {
+  std::uint64_t id = 0;
+  value state;
+};
+
+/// What a decision may look up. The answers do not change while it is made.
+class lookups {
+ public:
+  virtual ~lookups() = default;
+  virtual std::span<const reference_row> rows_of(const record_type& state) = 0;
+  virtual timestamp local_time(timestamp t, const std::string& zone) = 0;
+};
+
 /// The circumstances of one decision: everything that is not in the state or the command.
 struct given {
   timestamp now;
@@ -44,7 +58,15 @@ struct given {
   bool exists = false;   ///< has recorded at least one event and is not archived
   const system_settings* settings = nullptr;
   std::span<const value> replies;  ///< what the partners asked so far answered, in the order of the asks
+  lookups* look_up = nullptr;
 
+  /// Reference data: all aggregates with this state, by number. They have every change that was answered before this command came.
+  template <record State>
+  std::span<const reference_row> all() const {
+    return look_up->rows_of(type_of<State>());
+  }
+  /// As `local`, in a time zone that the data name.
+  timestamp local_in(const std::string& zone) const { return look_up->local_time(now, zone); }
   std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< the same, as fields have it
   template <record Event>
   const Event* reply() const noexcept {

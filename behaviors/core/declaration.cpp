@@ -87,6 +87,17 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
 
 }  // namespace
 
+finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
+                                  std::vector<std::size_t> group_by) {
+  const auto at =
+      std::find_if(r.finders.begin(), r.finders.end(), [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
+  if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
+  for (const auto& f : r.row->fields)
+    if (f.kind != field_kind::integer && !f.nullable)
+      mistake("'" + name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
+  return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
+}
+
 bool finder_declaration::finds(const scalar& first) const noexcept {
   const auto* literal = std::get_if<std::int64_t>(&first);
   return among.empty() || (literal != nullptr && std::find(among.begin(), among.end(), *literal) != among.end());

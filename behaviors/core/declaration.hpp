@@ -22,6 +22,7 @@
 #include "behaviors/core/codec.hpp"
 #include "behaviors/core/decider.hpp"
 #include "behaviors/core/placement.hpp"
+#include "behaviors/core/text_formats.hpp"
 #include "behaviors/core/value.hpp"
 
 namespace crema {
@@ -45,6 +46,8 @@ struct command_handler {
 struct event_handler {
   const record_type* type = nullptr;
   void (*evolve)(void* state, const void* event) = nullptr;
+  /// Of an event that tells a running total: the same event, had it followed this state. A restore that merges two aggregates needs it.
+  value (*restated)(const void* state, const void* event) = nullptr;
 };
 
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).
@@ -56,6 +59,9 @@ struct finder_declaration {
   /// Positions of the literals of the one field that can be looked for; empty: any. Rows with others are not in the index: what is open is
   /// found at the price of what is open, however much has ended.
   std::vector<std::int64_t> among{};
+  /// Set: it has no index, and answers sums of what the finder at this position finds (sums.hpp) …
+  std::optional<std::size_t> sum_of{};
+  std::vector<std::size_t> group_by{};  ///< … one for each combination of these fields
 
   bool finds(const scalar& first) const noexcept;
 };
@@ -110,6 +116,7 @@ struct context_declaration {
   std::vector<ask_declaration> asks;
   std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;                             ///< the name under which its bulkhead is configured; by default the context's name
+  bool is_reference_data = false;
 
   const command_handler* handler_of(const record_type& command) const noexcept;
   const event_handler* evolver_of(const record_type& event) const noexcept;
@@ -135,8 +142,20 @@ struct notification {
   static constexpr std::string_view type_name = "notification";
   std::string to;  ///< whom: a phone number, "guest 10"
   std::string text;
+  // The same for programs, as far as it is known:
+  std::string about{};  ///< "order"
+  std::int64_t number = 0;
+  std::string status{};
+  std::string language{};  ///< of the text (BCP 47)
+  std::string email{};
   static std::vector<field_spec> fields() {
-    return {field<&notification::to>("to").is_personal(), field<&notification::text>("text").length(0, 4096).is_personal()};
+    return {field<&notification::to>("to").is_personal(),
+            field<&notification::text>("text").length(0, 4096).is_personal(),
+            field<&notification::about>("about").hide(),
+            field<&notification::number>("number").hide(),
+            field<&notification::status>("status").hide(),
+            field<&notification::language>("language").hide(),
+            field<&notification::email>("email").is_personal().hide()};
   }
 };
 
@@ -165,7 +184,9 @@ class rows {
   explicit rows(row_store& store) : store_(&store) {}
   std::optional<Row> get(std::integral auto id) const { return row_in(store_->get(number(id))); }
   void put(std::integral auto id, Row row) { store_->put(number(id), value::of(std::move(row))); }
-  void append(Row row) { put(store_->next_id(), std::move(row)); }
+  /// A number that no row has had.
+  std::int64_t next_id() { return static_cast<std::int64_t>(store_->next_id()); }
+  void append(Row row) { put(next_id(), std::move(row)); }
   void erase(std::integral auto id) { store_->erase(number(id)); }
   std::optional<Row> last(std::string_view finder, const std::vector<scalar>& arguments) const {
     return row_in(store_->last(finder, arguments));
@@ -225,6 +246,7 @@ class system_declaration {
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
   std::vector<std::pair<std::string, bool>> event_marks;  ///< members that every object of the event feed carries besides
+  text_formats formats;                                   ///< set by who serves or restores the system
 
   const context_declaration* find_context(std::string_view context_name) const noexcept;
   /// Throws std::logic_error where there is none: a mistake in the declaration.
@@ -263,6 +285,7 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
 inline std::int64_t position_of_literal(const field_spec& f, std::string_view literal) {
   return std::find(f.literals.begin(), f.literals.end(), literal) - f.literals.begin();  // likewise
 }
+finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
 }  // namespace detail
 
 /// Adds finders and grants to a collection.
@@ -290,6 +313,12 @@ class resource_builder {
     finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}, false, false};
     for (const auto literal : literals) f.among.push_back(detail::position_of_literal(Row::fields().at(f.fields.front()), literal));
     return add(std::move(f));
+  }
+  /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
+  template <class... Member>
+  Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
+    return add(
+        detail::sum_of(static_cast<Self&>(*this).resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
   }
   /// Whoever has the role may do this to every row.
   Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }
@@ -331,9 +360,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   template <record... Event>
   context_builder& records() {
     static_assert(!(evolves_by_a_part<State, Event> || ...), "an evolve takes what several events share: write it for each event itself");
-    (self().events.push_back(
-         {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }}),
-     ...);
+    (self().events.push_back(handler_of<Event>()), ...);
     return *this;
   }
   template <record Command>
@@ -390,6 +417,11 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     (self().asks.push_back({&type_of<Command>(), true}), ...);
     return *this;
   }
+  /// Its aggregates are few, and seldom change: every decider may read them all (given::all), without a message, in any shard.
+  context_builder& is_reference_data() {
+    self().is_reference_data = true;
+    return *this;
+  }
   context_builder& guarded_by(std::string bulkhead) {
     self().bulkhead = std::move(bulkhead);
     return *this;
@@ -399,6 +431,15 @@ class context_builder : public resource_builder<State, context_builder<State>> {
 
  private:
   context_declaration& self() { return system_->contexts[at_]; }
+  template <record Event>
+  static event_handler handler_of() {
+    event_handler h{&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
+    if constexpr (requires(const State& s, const Event& e) { restated(s, e); })
+      h.restated = [](const void* s, const void* e) {
+        return value::of(restated(*static_cast<const State*>(s), *static_cast<const Event*>(e)));
+      };
+    return h;
+  }
   // The state has the member, too: so it is known where an aggregate belongs that is there already.
   template <class Member, record... Command, class Home>
   context_builder& at_home(Home home) {

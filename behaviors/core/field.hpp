@@ -53,6 +53,9 @@ constexpr std::string_view literal_of(Enum e) noexcept {
 
 enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal };
 
+/// What a text stands for, where only a library can tell whether it is right (text_formats.hpp).
+enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
+
 /// One field's value while it is on its way between a struct and the outside. A string_view lives as long as its source.
 /// integer, time (ms), date (yyyymmdd) and literal (index) travel as int64.
 using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view>;
@@ -60,6 +63,7 @@ using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::st
 struct field_spec {
   std::string_view name;
   field_kind kind = field_kind::integer;
+  text_format format = text_format::any;
   bool nullable = false;   ///< null is a value (std::optional member)
   bool required = false;   ///< must be sent by the caller
   bool hidden = false;     ///< kept, never answered
@@ -109,6 +113,10 @@ struct field_spec {
   }
   field_spec is_personal() && {
     personal = true;
+    return std::move(*this);
+  }
+  field_spec is_a(text_format f) && {
+    format = f;
     return std::move(*this);
   }
   field_spec may_be_left_out() && {

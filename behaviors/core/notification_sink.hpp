@@ -1,4 +1,4 @@
-// The port through which notifications leave the node. Adapters: log (actors/messaging/log_sink), webhook (app/outbound/webhook).
+// The port through which notifications leave the node. Adapters: log (actors/messaging/log_sink), webhook and smtp (app/outbound/).
 #pragma once
 
 #include <chrono>
@@ -15,9 +15,8 @@
 namespace crema {
 
 /// A notification on its way out.
-struct outgoing_notification {
-  std::string id;  ///< the same for every try, and of no other notification of any system or history
-  std::string to, text;
+struct outgoing_notification : notification {
+  std::string id;       ///< the same for every try, and of no other notification of any system or history
   trace_context trace;  ///< the span of this try: goes along where the adapter can carry it
 };
 

@@ -48,6 +48,11 @@ struct page {
   bool complete = true;  ///< false: there are more matches than scan_limit, and this is no answer
 };
 
+/// In the order of a page: by its keys, and then by number.
+bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order);
+/// Sorts the rows as the request wants them, and keeps those of its page.
+void cut_page(std::vector<stored_row>& rows, const page_request& request);
+
 /// A collection: of a context's aggregates or of a view.
 struct collection_ref {
   bool view = false;

@@ -82,6 +82,16 @@ bool is_utf8(std::string_view text) noexcept {
   return true;
 }
 
+bool is_email_address(std::string_view text) noexcept {
+  const auto is_dotted = [](std::string_view part, std::string_view signs) {
+    const auto is_allowed = [&](char c) { return (is_unreserved(c) && c != '~' && c != '_') || signs.find(c) != std::string_view::npos; };
+    return !part.empty() && part.front() != '.' && part.back() != '.' && part.find("..") == std::string_view::npos &&
+           std::all_of(part.begin(), part.end(), is_allowed);
+  };
+  const auto at = text.find('@');
+  return at != std::string_view::npos && is_dotted(text.substr(0, at), "_+'=") && is_dotted(text.substr(at + 1), "");
+}
+
 std::size_t character_count(std::string_view text) noexcept {
   return static_cast<std::size_t>(
       std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));

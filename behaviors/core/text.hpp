@@ -57,6 +57,9 @@ constexpr bool is_unreserved(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
 }
 
+/// "kim@example.com": ASCII, without a display name, quotes or blanks. So it can stand in a header and in a command of SMTP as it is.
+bool is_email_address(std::string_view text) noexcept;
+
 /// Unicode code points, as JSON Schema counts a length. `text` is UTF-8.
 std::size_t character_count(std::string_view text) noexcept;
 

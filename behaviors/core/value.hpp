@@ -69,6 +69,13 @@ class value {
     return type_ == &type_of<T>() ? static_cast<const T*>(data_.get()) : nullptr;
   }
 
+  /// A copy in which one of its fields is another.
+  value with(const field_spec& f, const scalar& s) const {
+    auto changed = type_->copy(data());
+    f.set(changed.get(), s);
+    return {*type_, std::move(changed)};
+  }
+
  private:
   const record_type* type_ = nullptr;
   std::shared_ptr<const void> data_;

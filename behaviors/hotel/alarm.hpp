@@ -20,6 +20,12 @@ struct message_text {
   static field_list fields() { return {field<&message_text::text>("text").length(0, 1000)}; }
 };
 
+/// Of the booking or payment that it tells about.
+struct told_status {
+  std::string told_status{};
+  static field_list fields() { return {field<&told_status::told_status>("toldStatus").hide()}; }
+};
+
 struct create_time {
   timestamp create_time{};
   static field_list fields() { return {field<&create_time::create_time>("createTime")}; }
@@ -29,7 +35,7 @@ struct create_time {
 
 using alarm_facts = facts<book_id, message_to, message_text, create_time>;
 
-struct notified : event<"Notified", alarm_facts> {};
+struct notified : event<"Notified", alarm_facts, hidden<booking>, told_status> {};
 
 // ---- state
 
@@ -37,7 +43,7 @@ struct alarm : state<"alarm", alarm_facts> {};
 
 // ---- commands
 
-struct send_alarm : command<"send_alarm", booking, book_id, message_to, message_text> {};
+struct send_alarm : command<"send_alarm", booking, book_id, message_to, message_text, told_status> {};
 
 /// One notification a booking, text and receiver.
 std::string alarm_key(const send_alarm&);

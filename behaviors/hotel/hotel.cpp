@@ -19,7 +19,8 @@ template <class Who>
 auto tell(std::string role, Who who, std::string text) {
   return [=](const auto& e, const event_meta& m) {
     const auto& id = e.*who;
-    return compose<send_alarm>(e, booking{m.number()}, message_to{id ? role + " " + std::to_string(*id) : role}, message_text{text});
+    return compose<send_alarm>(e, booking{m.number()}, message_to{id ? role + " " + std::to_string(*id) : role}, message_text{text},
+                               told_status{std::string(literal_of(e.status))});
   };
 }
 
@@ -109,7 +110,8 @@ system_declaration hotel() {
       .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, takes<stay_released>);
 
   // What people are told.
-  s.whenever<notified>().notify("alarm", [](const notified& e) { return notification{e.to, e.text}; });
+  s.whenever<notified>().notify("alarm",
+                                [](const notified& e) { return notification{e.to, e.text, "booking", e.booking, e.told_status, "en"}; });
 
   // What people look at. Numbered like the contexts: FROZEN, append only.
   s.view<mypage>("mypage", "mypage", "mypages")

@@ -7,26 +7,12 @@
 #include <mutex>
 #include <utility>
 
-#include "behaviors/core/codec.hpp"
 #include "behaviors/core/placement.hpp"
 #include "storage/directory/directory_contents.hpp"
 
 namespace crema::cluster {
 
 namespace {
-
-// In the order of a page: by its keys, and then by number.
-bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order, const record_type& type) {
-  for (const auto& by : order) {
-    const auto key = [&](const stored_row& r) {
-      const auto s = by.field ? type.fields[*by.field].get(r.row.data()) : scalar(static_cast<std::int64_t>(r.id));
-      return std::pair(!std::holds_alternative<std::monostate>(s), ordered_key(s));  // null is less than any value
-    };
-    const auto x = key(a), y = key(b);
-    if (x != y) return by.descending ? y < x : x < y;
-  }
-  return a.id < b.id;
-}
 
 // Calls `done` with the first refusal, or with none, once all have said something.
 class gathering {
@@ -81,6 +67,8 @@ rejection sharded_door::of_one_shard() const {
 // What may live anywhere goes where its key says, so that who repeats the request finds its answer there.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
   const auto& context = system().contexts[request.context];
+  if (context.is_reference_data)
+    on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { outlast_leases_([=] { tell(a); }); };
   if (request.id) return door_of(context.index, *request.id).ask(std::move(request), std::move(on_answer));
   const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
   const auto anywhere = [&] { return request.idempotency ? request.idempotency->key[0] : random_.next(); };
@@ -111,7 +99,7 @@ std::int64_t sharded_door::lag_ms() const noexcept {
 
 // Each shard gives all rows up to the end of the page: which of them are on it, only all together can tell.
 template <class Ask>
-result<page> sharded_door::merged(const page_request& request, const std::vector<sort_key>& order, const record_type& row, Ask ask) const {
+result<page> sharded_door::merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const {
   auto wanted = request;
   wanted.offset = 0;
   if (request.offset + request.limit > rows_max_) {
@@ -136,7 +124,7 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
     const auto middle = static_cast<std::ptrdiff_t>(all.rows.size());
     std::move(part->rows.begin(), part->rows.end(), std::back_inserter(all.rows));
     std::inplace_merge(all.rows.begin(), all.rows.begin() + middle, all.rows.end(),
-                       [&](const stored_row& a, const stored_row& b) { return comes_before(a, b, order, row); });
+                       [&](const stored_row& a, const stored_row& b) { return comes_before(a, b, order); });
     if (all.rows.size() > wanted.limit) all.rows.resize(wanted.limit);
   }
   all.rows.erase(all.rows.begin(),
@@ -145,17 +133,14 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
 }
 
 result<page> sharded_door::list(collection_ref from, const page_request& request) const {
-  const auto& row = from.view ? *system().views[from.index].resource.row : *system().contexts[from.index].resource->row;
-  return merged(request, request.sort, row, [&](const front_door& s, const page_request& wanted) { return s.list(from, wanted); });
+  return merged(request, request.sort, [&](const front_door& s, const page_request& wanted) { return s.list(from, wanted); });
 }
 
 result<page> sharded_door::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {
-  const auto& row = from.view ? *system().views[from.index].resource.row : *system().contexts[from.index].resource->row;
   auto order = request.sort;
   if (order.empty() && finder.up_to) order = {{finder.fields.back(), false}};
-  return merged(request, order, row,
-                [&](const front_door& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); });
+  return merged(request, order, [&](const front_door& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); });
 }
 
 // As the shard has them, with offsets of the whole.

@@ -24,9 +24,17 @@ class sharded_door final : public front_door {
  public:
   /// `shards`: their doors, which outlive this one. `rows_max`: so many of each shard are looked at for one page. `seed`: random. `homes`:
   /// null where each number says where it lives. `await_cut`: calls back once what the shards have here begins with one moment of all.
-  sharded_door(std::vector<front_door*> shards, std::uint64_t rows_max, std::uint64_t seed, const storage::homes* homes = nullptr,
-               std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {})
-      : shards_(std::move(shards)), rows_max_(rows_max), homes_(homes), await_cut_(std::move(await_cut)), random_(seed) {}
+  /// `outlast_leases`: calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
+  sharded_door(
+      std::vector<front_door*> shards, std::uint64_t rows_max, std::uint64_t seed, const storage::homes* homes = nullptr,
+      std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {},
+      std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); })
+      : shards_(std::move(shards)),
+        rows_max_(rows_max),
+        homes_(homes),
+        await_cut_(std::move(await_cut)),
+        outlast_leases_(std::move(outlast_leases)),
+        random_(seed) {}
 
   std::span<front_door* const> shards() const noexcept override { return shards_; }
   front_door& home_of(std::uint16_t context, std::uint64_t id) override { return door_of(context, id); }
@@ -77,13 +85,14 @@ class sharded_door final : public front_door {
   bool is_old(std::uint64_t id) const;
   rejection of_one_shard() const;
   template <class Ask>
-  result<page> merged(const page_request& request, const std::vector<sort_key>& order, const record_type& row, Ask ask) const;
+  result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const std::vector<front_door*> shards_;
   const std::uint64_t rows_max_;
   const storage::homes* const homes_;
   const std::function<void(std::function<void(std::optional<rejection>)>)> await_cut_;
+  const std::function<void(std::function<void()>)> outlast_leases_;
   actors::random_source random_;
 };
 

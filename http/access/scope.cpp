@@ -27,13 +27,14 @@ std::optional<scalar> own_value(const identity::person& who, const field_spec& f
   return value ? std::optional(*value) : std::nullopt;
 }
 
-bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object) {
+bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object,
+              const text_formats& formats) {
   if (r.all) return true;
   return std::any_of(r.own.begin(), r.own.end(), [&](std::size_t at) {
     const auto* const field = type.find(row.fields[at].name);
     std::string text;
     const auto own = field == nullptr ? std::nullopt : own_value(who, *field, text);
-    return own && field->get(object) == *own;
+    return own && formats.same(*field, field->get(object), *own);
   });
 }
 

@@ -23,6 +23,7 @@ scope scope_of(const identity::person& who, const resource_declaration& into, st
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text);
 
 /// Whether a row is within reach; also a command, whose fields have the same names.
-bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object);
+bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object,
+              const text_formats& formats = {});
 
 }  // namespace crema::http

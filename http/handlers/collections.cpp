@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/sums.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/permissions.hpp"
 #include "http/identity/claims.hpp"
@@ -55,7 +56,7 @@ response run_list(const site& s, const call& c, const resource_entry& entry, con
 }
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
-  if (const auto refused = refuse_reading(*c, entry, nullptr)) return render(*refused, c->r);
+  if (const auto refused = refuse_reading(s, *c, entry, nullptr)) return render(*refused, c->r);
   const auto paged = parse_paging(c->target, *entry.declared->row, s.settings.page_size_default, s.settings.page_size_max);
   if (!paged) return render(bad_parameter(paged.why()), c->r);
   if (prefers_csv(c->r.accept))
@@ -100,8 +101,23 @@ response finder_answer(const finder_call& f, const page& found) {
   return answer;
 }
 
+result<page> find_sums(const finder_call& f, const std::vector<scalar>& arguments, const page_request& wanted) {
+  const auto most = f.s.settings.sum_rows_max;
+  auto found =
+      f.s.door.find(f.entry.ref, f.entry.declared->finders[*f.finder.sum_of], arguments, {.limit = most, .sort = {}, .scan_limit = most});
+  if (!found) return found;
+  if (found->total > most)
+    return rejection::invalid({}, "More than " + std::to_string(most) + " rows of '" + f.entry.declared->collection +
+                                      "' match; raise runtime.sortRowsMax to add up so many.");
+  found->rows = sums_of(found->rows, f.finder);
+  found->total = found->rows.size();
+  cut_page(found->rows, wanted);
+  return found;
+}
+
 // Without `sort`, pages of a plain array count from the newest row, and each shows its oldest row first.
 result<page> find_rows(const finder_call& f, const std::vector<scalar>& arguments, page_request wanted) {
+  if (f.finder.sum_of) return find_sums(f, arguments, wanted);
   const bool from_newest = f.finder.plain_array && wanted.sort.empty();
   if (from_newest) wanted.sort = {{{}, true}};
   auto found = f.s.door.find(f.entry.ref, f.finder, arguments, wanted);
@@ -125,7 +141,7 @@ action find_page(const finder_call& f) {
   }
   const auto request = f.paged.to_request();
   const bool sorted = !request.sort.empty() && (request.sort.front().field || f.finder.up_to);
-  if (!sorted && request.offset <= f.s.settings.deep_offset) {
+  if (!sorted && !f.finder.sum_of && request.offset <= f.s.settings.deep_offset) {
     auto bounded = request;
     bounded.scan_limit = f.s.settings.deep_offset + request.limit;
     const auto found = find_rows(f, arguments, bounded);
@@ -147,7 +163,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
     if (c->target.parameter(name) == nullptr)
       return render(problem{problem_code::bad_parameter, std::string(name) + ": this parameter is required.", std::string(name)}, c->r);
   }
-  if (const auto refused = refuse_reading(*c, entry, &declared)) return render(*refused, c->r);
+  if (const auto refused = refuse_reading(s, *c, entry, &declared)) return render(*refused, c->r);
   return find_page({s, c, entry, declared, *paged});
 }
 

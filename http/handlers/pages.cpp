@@ -74,11 +74,13 @@ response redirect(std::string_view to) {
 
 }  // namespace
 
-pages::pages(std::span<const page_file> files, std::string_view system, std::string_view time_zone, bool compresses)
-    : compresses_(compresses) {
-  for (const auto& f : files) {
-    if (f.name == index_name)
-      index_ = with_value(with_value(std::string(f.plain), "data-system=\"", system), "data-time-zone=\"", time_zone);
+pages::pages(const server_settings& settings, std::string_view system) : compresses_(settings.compress_bytes_min > 0) {
+  for (const auto& f : settings.pages) {
+    if (f.name == index_name) {
+      index_ = with_value(std::string(f.plain), "data-system=\"", system);
+      index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
+      index_ = with_value(index_, "data-currency=\"", settings.currency);
+    }
     const auto type = type_of(f.name);
     files_.emplace(f.name,
                    served_file{&f, type.empty() ? "application/octet-stream" : type, has_hash(f.name), make_tag({}, type, f.plain)});

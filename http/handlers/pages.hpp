@@ -11,14 +11,14 @@
 #include <unordered_map>
 
 #include "http/message/message.hpp"
-#include "http/page_file.hpp"
+#include "http/settings.hpp"
 
 namespace crema::http {
 
 class pages {
  public:
   /// `compresses`: whether files may go out in gzip.
-  pages(std::span<const page_file> files, std::string_view system, std::string_view time_zone, bool compresses);
+  pages(const server_settings& settings, std::string_view system);
 
   /// `below`: the path's segments behind /ui/; `prefix`: what stands before /ui/.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;

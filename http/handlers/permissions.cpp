@@ -54,7 +54,8 @@ std::optional<stored_row> visible_row(const site& s, const call& c, const resour
   const auto within = scope_in(c, entry, read_right);
   if (within.nothing()) return std::nullopt;
   auto row = s.door.get(entry.ref, id);
-  if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data())) return std::nullopt;
+  if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data(), s.door.system().formats))
+    return std::nullopt;
   return row;
 }
 
@@ -64,7 +65,7 @@ bool may_read(const site& s, const call& c, const resource_entry& entry, std::ui
   return may_read_all(c, entry) || visible_row(s, c, entry, id);
 }
 
-std::optional<problem> refuse_reading(const call& c, const resource_entry& entry, const finder_declaration* by) {
+std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
   const auto within = scope_in(c, entry, read_right);
   if (within.all) return std::nullopt;
   if (within.nothing()) return roles_do_not_allow();
@@ -73,7 +74,8 @@ std::optional<problem> refuse_reading(const call& c, const resource_entry& entry
     const auto* const asked = c.target.parameter(row.fields[at].name);
     const auto value = asked == nullptr ? result<scalar>(rejection::not_found({})) : from_text(row.fields[at], *asked);
     std::string text;
-    return value && own_value(*c.who, row.fields[at], text) == std::optional(*value);
+    const auto own = own_value(*c.who, row.fields[at], text);
+    return value && own && s.door.system().formats.same(row.fields[at], *value, *own);
   };
   if (by != nullptr && !by->up_to)
     for (const auto at : within.own)
@@ -103,13 +105,14 @@ std::optional<problem> refuse_events(const site& s, const call& c, const event_q
 std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command) {
   if (!c.who) return std::nullopt;
   const auto& row = *entry.declared->row;
+  const auto& formats = s.door.system().formats;
   for (const auto& v : entry.declared->verbs) {
     if (v.command != &command.command.type() || (v.on == verb::create) != !command.id) continue;
     const auto within = scope_in(c, entry, name_of(v));
     if (within.all) return std::nullopt;
-    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data())) return std::nullopt;
+    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data(), formats)) return std::nullopt;
     const auto present = command.id ? s.door.get(entry.ref, *command.id) : std::nullopt;
-    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data())) return std::nullopt;
+    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data(), formats)) return std::nullopt;
   }
   return roles_do_not_allow();
 }

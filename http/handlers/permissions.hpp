@@ -16,7 +16,7 @@ std::optional<stored_row> visible_row(const site& s, const call& c, const resour
 bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 bool may_read_all(const call& c, const resource_entry& entry);
 /// `by`: the finder that is asked; nullptr: all rows are.
-std::optional<problem> refuse_reading(const call& c, const resource_entry& entry, const finder_declaration* by);
+std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
 std::optional<problem> refuse_events(const site& s, const call& c, const event_query& query);
 std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command);
 

@@ -23,7 +23,7 @@ site::site(const server_settings& its_settings, front_door& its_door, doorkeeper
       prefix(std::move(its_prefix)),
       depth(static_cast<std::size_t>(std::count(prefix.begin(), prefix.end(), '/'))),
       table(door.system(), fixed_paths()),
-      files(settings.pages, door.system().name, settings.time_zone, settings.compress_bytes_min > 0),
+      files(settings, door.system().name),
       guard(settings.management_token),
       role_limits(settings.role_limits, settings.rate_burst) {}
 

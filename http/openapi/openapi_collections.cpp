@@ -85,6 +85,12 @@ json finder_operation(const resource_declaration& r, const finder_declaration& f
   }
   if (f.plain_array) {
     o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
+    if (f.sum_of) {
+      o.description = "An array: the numbers of what " + r.finders[*f.sum_of].name + " finds, added up";
+      for (const auto at : f.group_by)
+        o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
+      o.description += ". An `id` is the place in this answer.";
+    }
     o.responses["200"] = answer("One page; the others are in the Link header.",
                                 pages_content({"application/json"}, {{"type", "array"}, {"items", schema_ref(r.singular)}}), {"Link"});
   } else {

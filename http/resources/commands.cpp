@@ -170,7 +170,8 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
   return problem{problem_code::invalid_field, "id: the path says " + std::to_string(*id) + ", and an id never changes.", "id"};
 }
 
-command_or_problem bodied_command(const server_settings& settings, const resource_entry& entry, const request& r, command_request command) {
+command_or_problem bodied_command(const server_settings& settings, const text_formats& formats, const resource_entry& entry,
+                                  const request& r, command_request command) {
   auto parsed = parse_body(r, settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
@@ -187,7 +188,9 @@ command_or_problem bodied_command(const server_settings& settings, const resourc
   if (chosen->command->find("id") == nullptr && row.find("id") == nullptr) ignored.emplace_back("id");
   auto made = from_json(*chosen->command, row, body, ignored);
   if (!made) return to_problem(made.why());
-  command.command = std::move(made->first);
+  auto canonical = formats.canonical(std::move(made->first));
+  if (!canonical) return to_problem(canonical.why());
+  command.command = std::move(*canonical);
   command.read_only = std::move(made->second);
   if (!command.id && !command.read_only.fields.empty()) {
     const auto name = std::string(row.fields[command.read_only.fields.front()].name);
@@ -275,7 +278,7 @@ command_or_problem to_command(const server_settings& settings, const front_door&
     command.command = value(type, type.make());
     if (auto p = take_idempotency_key(r, json::object(), command)) return std::move(*p);
   } else {
-    auto made = bodied_command(settings, entry, r, std::move(command));
+    auto made = bodied_command(settings, door.system().formats, entry, r, std::move(command));
     if (std::holds_alternative<problem>(made)) return made;
     command = std::move(std::get<command_request>(made));
   }

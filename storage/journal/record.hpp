@@ -135,6 +135,15 @@ struct journal_record {
   outbox_ref hold_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
 };
 
+/// Its own, those in its hold, and its dead letter.
+template <class Record, class Visit>
+void for_each_message(Record& r, Visit visit) {
+  for (auto& m : r.messages) visit(m);
+  if (r.held)
+    for (auto& m : r.held->messages) visit(m);
+  if (r.dead_lettered) visit(r.dead_lettered->message);
+}
+
 /// The body of a record: everything but sequence, partition and checksums, which its surroundings say.
 std::string encode_body(const journal_record& r);
 /// Throws decode_error. Sets the refs of the messages.

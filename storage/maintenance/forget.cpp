@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <map>
 #include <random>
 
 #include "storage/store.hpp"
@@ -13,12 +14,12 @@ namespace {
 
 constexpr std::string_view in_place = "(forgotten)";
 
-std::set<std::string_view> personal_texts_of(const system_declaration& system) {
-  std::set<std::string_view> names;
+std::map<std::string_view, const field_spec*> personal_texts_of(const system_declaration& system) {
+  std::map<std::string_view, const field_spec*> names;
   for (const auto& c : system.contexts)
     for (const auto& e : c.events)
       for (const auto& f : e.type->fields)
-        if (f.personal && f.kind == field_kind::text) names.insert(f.name);
+        if (f.personal && !f.hidden && f.kind == field_kind::text) names.emplace(f.name, &f);
   return names;
 }
 
@@ -27,14 +28,6 @@ std::string pseudonym(std::uint64_t random) {
   std::string text = "forgotten-";
   for (int i = 0; i < 16; ++i, random >>= 4U) text += digits[random & 15U];
   return text;
-}
-
-template <class Record, class Visit>
-void for_each_message(Record& r, Visit visit) {
-  for (auto& m : r.messages) visit(m);
-  if (r.held)
-    for (auto& m : r.held->messages) visit(m);
-  if (r.dead_lettered) visit(r.dead_lettered->message);
 }
 
 // In a key it stands by itself: neither "12345|202102" nor "1-2345|202102" is of 2345.
@@ -76,9 +69,12 @@ eraser::person eraser::found_by_text(const system_declaration& system, const std
   const auto equals = asked.find('=');
   person p{asked, asked.substr(0, equals), asked.substr(equals + 1), {}, {}};
   const auto known = personal_texts_of(system);
-  if (known.contains(p.field) && !p.text.empty()) return p;
+  if (const auto f = known.find(p.field); f != known.end() && !p.text.empty()) {
+    p.text = system.formats.respelled(*f->second, p.text).value_or(p.text);
+    return p;
+  }
   std::string all;
-  for (const auto& name : known) all.append(all.empty() ? "" : ", ").append(name);
+  for (const auto& [name, field] : known) all.append(all.empty() ? "" : ", ").append(name);
   refuse_format("'" + asked + "' names no personal text of " + system.name + "; there are " + (all.empty() ? "none" : all));
 }
 
@@ -145,7 +141,7 @@ bool eraser::erase(value& v, bool is_theirs) const {
       set(f, std::string_view(p->instead));
     else if (is_theirs && f.personal && f.nullable)
       set(f, std::monostate());
-    else if (is_theirs && f.personal && f.kind == field_kind::text)
+    else if (is_theirs && f.personal && f.kind == field_kind::text && now != scalar(std::string_view()))
       set(f, in_place);
   }
   if (!changed) return false;

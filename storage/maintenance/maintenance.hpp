@@ -72,6 +72,7 @@ struct restore_report {
   std::uint64_t last_offset = 0;                    ///< of the last event kept
   timestamp last_time;                              ///< of its record
   std::map<std::string, std::uint64_t> records_of;  ///< by context
+  std::size_t respelled = 0;                        ///< spellings of phone numbers that were rewritten
 };
 
 /// A target as an offset. A time keeps everything up to the last record that is not later; a clock that ran back by less than a second is

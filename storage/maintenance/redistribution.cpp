@@ -226,7 +226,7 @@ void divided_shards::take_nobodys(const journal_record& r, const taker& give) co
 
 redistribution::redistribution(const system_declaration& system, shard_counts shards, std::uint16_t partitions)
     : shards_(shards), partitions_(partitions), divided_(system, shards.then, partitions) {
-  if (shards.before > 1) joined_.emplace(shards.before, partitions);
+  if (shards.before > 1 || shards.keys_change) joined_.emplace(shards.before, partitions);
 }
 
 template <class Take>

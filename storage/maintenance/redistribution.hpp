@@ -88,10 +88,11 @@ class redistribution {
   using taker = divided_shards::taker;
   struct shard_counts {
     shard_id before = 1, then = 1;
+    bool keys_change = false;  ///< aggregates move, though the number of shards may stay
   };
   redistribution(const system_declaration& system, shard_counts shards, std::uint16_t partitions);
 
-  bool is_needed() const noexcept { return shards_.before != shards_.then; }
+  bool is_needed() const noexcept { return shards_.before != shards_.then || shards_.keys_change; }
   /// How often look() has to see all records before take().
   int looks() const noexcept { return is_needed() && shards_.then > 1 ? 2 : 0; }
   void look(const journal_record& r, shard_id from);

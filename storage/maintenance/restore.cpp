@@ -9,10 +9,12 @@
 #include "storage/journal/merged_log.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/redistribution.hpp"
+#include "storage/maintenance/respelling.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/rows.hpp"
+#include "storage/tables/spellings.hpp"
 
 namespace crema::storage {
 
@@ -176,8 +178,7 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
 }
 
 // So that no number is dealt twice, and each is found: homes.hpp.
-void note_old_numbers(const data_source& from, const data_target& to, const system_declaration& system) {
-  const bool same_shards = from.size() == to.size();
+void note_old_numbers(const data_source& from, const data_target& to, const system_declaration& system, bool same_shards) {
   for (auto* const s : to) {
     const auto tx = s->write();
     for (const auto& c : system.contexts) {
@@ -190,31 +191,44 @@ void note_old_numbers(const data_source& from, const data_target& to, const syst
   }
 }
 
+// Finds what has to be changed on the way.
+restore_report survey(const data_source& from, const system_declaration& system, const restore_target& upto,
+                      const progress_handler& progress, respelling& spellings, eraser* forgets) {
+  auto report = walk(from, system, upto, progress, "records looked at", [&](const auto& record, std::string_view, shard_id) {
+    spellings.look(*record);
+    spellings.respell(*record);
+    if (forgets != nullptr) forgets->look(*record);
+  });
+  if (forgets != nullptr) forgets->require_found();
+  report.respelled = spellings.spellings();
+  return report;
+}
+
 }  // namespace
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
                             const progress_handler& progress, eraser* forgets) {
   for (const auto* const s : from) check_source(*s, system);
-  const auto report = walk(from, system, resolved, progress, "records looked at", [&](const auto& record, std::string_view, shard_id) {
-    if (forgets != nullptr) forgets->look(*record);
-  });
-  if (forgets != nullptr) forgets->require_found();
-  return report;
+  respelling spellings(system);
+  return survey(from, system, resolved, progress, spellings, forgets);
 }
 
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
                        const restore_target& resolved, const progress_handler& progress, eraser* forgets) {
   for (const auto* const s : to) check_empty(*s);
   for (const auto* const s : from) check_source(*s, system);
-  if (forgets != nullptr) plan_restore(from, system, resolved, progress, forgets);
+  respelling spellings(system);
+  if (forgets != nullptr || !system.formats.country.empty()) survey(from, system, resolved, progress, spellings, forgets);
   const auto partitions = partitions_of(*from.front());
   const auto shards = static_cast<shard_id>(to.size());
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
 
-  redistribution moved(system, {static_cast<shard_id>(from.size()), shards}, partitions);
+  redistribution moved(system, {static_cast<shard_id>(from.size()), shards, spellings.spellings() > 0}, partitions);
   for (int look = 1; look <= moved.looks(); ++look) {
-    walk(from, system, resolved, progress, "records looked at",
-         [&](const auto& record, std::string_view, shard_id shard) { moved.look(*record, shard); });
+    walk(from, system, resolved, progress, "records looked at", [&](const auto& record, std::string_view, shard_id shard) {
+      spellings.respell(*record);
+      moved.look(*record, shard);
+    });
     moved.end_look();
   }
   restore_report report;
@@ -222,11 +236,13 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     std::deque<replay> into;
     for (auto* const s : to) into.emplace_back(*s, system);
     const auto write = [&](journal_record r, shard_id shard) {
+      spellings.merge(r);
       auto body = encode_body(r);
       into[shard].take(std::make_shared<journal_record>(std::move(r)), std::move(body));
     };
     report = walk(from, system, resolved, progress, "records restored",
                   [&](std::shared_ptr<journal_record> record, std::string_view body, shard_id shard) {
+                    spellings.respell(*record);
                     const bool changed = forgets != nullptr && forgets->erase(*record);
                     if (moved.is_needed())
                       moved.take(std::move(*record), shard, write);
@@ -244,8 +260,10 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     }
     for (auto& i : into) i.flush();
   }
-  note_old_numbers(from, to, system);
+  note_old_numbers(from, to, system, !moved.is_needed());
+  report.respelled = spellings.spellings();
   for (auto* const s : to) {
+    note_spellings(*s, system);
     begin_making(*s, making::views);  // the rest of it is there
     rebuild_views(*s, system, [&](std::uint64_t done) {
       if (done % progress_every == 0) progress("records taken into the views", done);

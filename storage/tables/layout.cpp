@@ -210,6 +210,7 @@ std::vector<std::string> index_keys(collection_ref c, const resource_declaration
   std::vector<std::string> keys;
   keys.reserve(resource.finders.size());
   for (std::size_t i = 0; i < resource.finders.size(); ++i) {
+    if (resource.finders[i].sum_of) continue;
     std::vector<scalar> values;
     for (const auto f : resource.finders[i].fields) values.push_back(resource.row->fields[f].get(row.data()));
     if (!resource.finders[i].finds(values.front())) continue;

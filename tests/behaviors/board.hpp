@@ -344,7 +344,12 @@ class board {
       for (auto& undo : undos) post(std::move(undo));
     };
     for (;;) {
+      given_lookups references;
+      for (const auto& [at, other] : entities_)
+        if (const auto& of = system_.contexts[at.first]; of.is_reference_data && other.exists)
+          references.rows[of.state].push_back({id_of(at), value(*of.state, other.state)});
       given g;
+      g.look_up = &references;
       g.now = g.local = now;
       g.id = id_of(self);
       g.exists = e.exists;

@@ -29,6 +29,17 @@ inline system_settings defaults_of(const system_declaration& system) {
   return all;
 }
 
+/// Reference data as a test gives them. It knows one time zone.
+struct given_lookups final : lookups {
+  std::map<const record_type*, std::vector<reference_row>> rows;
+
+  std::span<const reference_row> rows_of(const record_type& state) override { return rows[&state]; }
+  timestamp local_time(timestamp t, const std::string& zone) override {
+    REQUIRE(zone == "Asia/Seoul");
+    return {t.ms + std::chrono::milliseconds(std::chrono::hours(9)).count()};
+  }
+};
+
 /// An aggregate with a past, number 11. `when` decides as the runtime does; `take` folds what came of it.
 template <class State>
 struct history {
@@ -38,6 +49,7 @@ struct history {
   std::chrono::milliseconds ahead_of_utc{};  ///< the clock on the shop's wall
   std::vector<value> replies{};
   system_settings settings{};
+  mutable given_lookups references{};
 
   template <class... Event>
   static history of(const Event&... events) {
@@ -62,6 +74,14 @@ struct history {
   history with(Reply reply) const {
     auto h = *this;
     h.replies.push_back(value::of(std::move(reply)));
+    return h;
+  }
+  /// One more aggregate of the reference data.
+  template <class Reference>
+  history beside(Reference other) const {
+    auto h = *this;
+    auto& rows = h.references.rows[&type_of<Reference>()];
+    rows.push_back({rows.size() + 1, value::of(std::move(other))});
     return h;
   }
   history under(const system_settings& all) const {
@@ -93,6 +113,7 @@ struct history {
     g.exists = exists;
     g.settings = &settings;
     g.replies = replies;
+    g.look_up = &references;
     return decide(state, c, g);
   }
 };
@@ -235,7 +256,15 @@ class shown : private row_store {
   void put(std::uint64_t id, value row) override { rows_[id] = std::move(row); }
   void erase(std::uint64_t id) override { rows_.erase(id); }
   std::uint64_t next_id() override { return rows_.empty() ? 1 : rows_.rbegin()->first + 1; }
-  value last(std::string_view, const std::vector<scalar>&) override { return {}; }
+  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+    const auto& finder =
+        *std::find_if(view_.resource.finders.begin(), view_.resource.finders.end(), [&](const auto& f) { return f.name == name; });
+    for (auto at = rows_.rbegin(); at != rows_.rend(); ++at) {
+      const auto has = [&](std::size_t f, const scalar& s) { return type_of<Row>().fields[f].get(at->second.data()) == s; };
+      if (std::equal(finder.fields.begin(), finder.fields.end(), arguments.begin(), has)) return at->second;
+    }
+    return {};
+  }
 
   view_declaration view_;
   std::map<std::uint64_t, value> rows_;

@@ -56,7 +56,10 @@ cells finders_of(const resource_declaration& r) {
     for (const auto at : f.fields) names.emplace_back(fields.at(at).name);
     for (const auto literal : f.among) only.push_back(marked(fields.at(f.fields.front()).literals.at(static_cast<std::size_t>(literal))));
     line.push_back(marked(f.name) + " (" + joined(names) + ")" + (only.empty() ? "" : ", only " + joined(only)) +
-                   (f.up_to ? ", up to" : "") + (f.plain_array ? ", a plain array" : ""));
+                   (f.up_to ? ", up to" : "") +
+                   (f.sum_of        ? ", a sum"
+                    : f.plain_array ? ", a plain array"
+                                    : ""));
   }
   return line;
 }

@@ -2,17 +2,14 @@
 
 import datetime
 
-from crema import place, run, sum_of, wait_until
-
-DRILLS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.clockSettleMs": 0}
+from crema import SETTABLE_CLOCK, place, run, set_clock, sum_of, wait_until
 
 
 def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_node, phone):
-    node = make_node({"shop.timeZone": "Asia/Seoul", **DRILLS})
+    node = make_node({"shop.timeZone": "Asia/Seoul", **SETTABLE_CLOCK})
     now = datetime.datetime.now(datetime.UTC)
     late = datetime.datetime(now.year + (now.month > 1), 1, 31, 23, 30, tzinfo=datetime.UTC)
-    jump = {"target": "node", "kind": "jump", "byMs": int((late - now).total_seconds() * 1000)}
-    assert node.post("/actuator/faults", json=jump, headers={"Authorization": "Bearer drill"}).status_code == 201
+    set_clock(node, late)
 
     order = wait_until(lambda: (found := node.get(f"/orders/{place(node, phone)}").json())["createTime"][5:13] == "01-31T23" and found,
                        what="an order of that morning")

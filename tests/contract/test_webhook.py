@@ -14,7 +14,7 @@ import time
 
 import pytest
 
-from crema import place, run, wait_until
+from crema import order_body, place, run, wait_until
 
 
 def make_certificate(directory):
@@ -233,3 +233,14 @@ def test_a_key_that_is_none_stops_the_start(tmp_path):
     refused = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "notify.adapter=webhook", "--set",
                   "notify.webhookUrl=http://127.0.0.1:1/", "--set", "notify.webhookSecret=secret")
     assert refused.returncode != 0 and "notify.webhookSecret: a key is whsec_" in refused.stderr and "openssl rand" in refused.stderr
+
+
+@pytest.mark.parametrize("system, path, body, told", [
+    ("cafeteria", "/orders", {**order_body(), "language": "ko"},
+     {"to": "01012345678", "text": "주문이 접수되었습니다", "language": "ko", "data": {"orderId": 1, "status": "Ordered"}}),
+    ("hotel", "/books", {"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 3},
+     {"to": "guest 3", "data": {"bookingId": 1, "status": "PayApproved"}}),
+])
+def test_programs_get_number_and_status_beside_the_text(make_node, hook, system, path, body, told):
+    assert make_node(to(hook), system=system).post(path, json=body).ok
+    wait_until(lambda: any(told.items() <= posted.items() for _, posted, _ in list(hook.posts)), what=f"a notification with {told}")

@@ -25,7 +25,7 @@ class Machine:
 
     def run(self, script, *arguments, path="/usr/bin:/bin", **environment):
         return subprocess.run([TOOLS / script, *arguments], capture_output=True, text=True, timeout=60,
-                              env={**os.environ, "PATH": f"{self.directory}:{path}", **environment})
+                              env={**os.environ, "PATH": f"{self.directory}:{path}", "CREMA_UNPACKED_HEADERS": self.directory / "headers", **environment})
 
 
 @pytest.fixture
@@ -38,6 +38,7 @@ def distribution(machine, packages, installed=()):
     machine.has("dpkg-query", "\n".join(f"echo '{name} installed'" for name in installed) or ":")
     machine.has("apt-cache", f"[[ ' {' '.join(packages)} ' == *\" $2 \"* ]] && echo '  Candidate: 1.0' || echo '  Candidate: (none)'")
     machine.has("apt-get", f"[[ \" $* \" == *' install '* ]] && echo \"$@\" >>{machine.directory}/installed; exit 0")
+    machine.has("dpkg-deb", "mkdir -p usr/include/phonenumbers")
     machine.has("sudo", 'exec "$@"')
 
 
@@ -121,3 +122,17 @@ def test_a_checkout_that_was_moved_is_built_anew(machine, tmp_path):
 
     assert not build(tmp_path / "where it was")
     assert build(moved)
+
+
+@pytest.mark.parametrize("boost, is_unpacked", [("libboost-url-dev", False), ("libboost-url1.81-dev", True)])
+def test_libphonenumber_is_only_unpacked_where_it_would_remove_the_builds_boost(machine, boost, is_unpacked):
+    distribution(machine, [boost, "libphonenumber-dev"])
+    done = machine.run("install-deps.sh")
+    assert done.returncode == 0, done.stderr
+    assert (machine.directory / "headers" / "phonenumbers").exists() == is_unpacked
+    assert ("libphonenumber-dev" in installed(machine)) != is_unpacked
+
+
+def test_help_needs_no_build(tmp_path):
+    done = subprocess.run([shutil.copy(REPOSITORY / "run.sh", tmp_path), "--help"], capture_output=True, text=True)
+    assert done.returncode == 0 and "./run.sh --cluster 3" in done.stdout

@@ -4,6 +4,7 @@ Environment: CREMA_BIN names the binary (default build/release/crema), CREMA_SEE
 Nothing here sleeps for a result: wait_until waits on a condition with a deadline.
 """
 
+import datetime
 import json
 import os
 import pathlib
@@ -227,6 +228,16 @@ class Node:
             assert answer.status_code == 200, answer.text
             for line in answer.iter_lines(chunk_size=1):
                 yield line.decode()
+
+
+SETTABLE_CLOCK = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.clockSettleMs": 0}
+
+
+def set_clock(node, moment):
+    """Of a node with the settings above."""
+    assert node.delete("/actuator/faults", headers=node.as_manager).ok
+    by_ms = int((moment - datetime.datetime.now(datetime.UTC)).total_seconds() * 1000)
+    assert node.post("/actuator/faults", json={"target": "node", "kind": "jump", "byMs": by_ms}, headers=node.as_manager).ok
 
 
 # ---- the cafeteria

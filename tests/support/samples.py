@@ -18,8 +18,11 @@ class System:
 
 SYSTEMS = {
     "cafeteria": System([
+        ("POST", "/shops", {"timeZone": "UTC", "currency": "KRW"}),
+        ("POST", "/products", {"productName": "coffee", "price": 500}),
         ("POST", "/orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
-    ], changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"})]),
+    ], rules=["postOrders", "postShops"],  # the menu, and what phone numbers, time zones and currencies there are
+       changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"})]),
     "rewards": System([
         ("POST", "/missions", {"customerId": 11, "status": "Achieved"}),
         ("PATCH", "/wallets/1", {"status": "Exchanged"}),

@@ -7,8 +7,15 @@ const locale = () => (language.value === "ko" ? "ko-KR" : "en-GB");
 export const number = (value: number, digits = 0) =>
   new Intl.NumberFormat(locale(), { maximumFractionDigits: digits }).format(value);
 
-/** Money as the systems have it: a number without a currency. */
-export const money = (value: number) => new Intl.NumberFormat(locale(), { maximumFractionDigits: 2 }).format(value);
+/** The node writes its setting shop.currency into the page. Empty: there is none. */
+export const nodeCurrency = (typeof document !== "undefined" && document.documentElement.dataset.currency) || "";
+
+/** "₩4,500", "€3.50"; without a currency, a plain number. */
+export const money = (value: number, currency = nodeCurrency) =>
+  new Intl.NumberFormat(
+    locale(),
+    currency ? { style: "currency", currency, maximumFractionDigits: 4 } : { maximumFractionDigits: 2 },
+  ).format(value);
 
 /** A time of the node: ISO, Spring's "…+0000", or an event's "20210119130159". */
 export function parseTime(text: string): Date {

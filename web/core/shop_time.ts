@@ -1,6 +1,6 @@
 // The day where the shop is: days and months begin when they do there, wherever the reader is. The node writes the time zone into the page.
 
-const shopZone = (typeof document !== "undefined" && document.documentElement.dataset.timeZone) || "UTC";
+export const shopZone = (typeof document !== "undefined" && document.documentElement.dataset.timeZone) || "UTC";
 
 /** "2026-12-21". */
 export const dayInShop = (at = new Date(), timeZone = shopZone): string =>

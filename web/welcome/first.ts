@@ -30,6 +30,15 @@ async function anyOf(
   return rows.find(fits)?.id ?? numbered(await request<object>("POST", `/${collection}`, { body: made })).id;
 }
 
+/** Where a cafeteria has a menu, it takes no other order than of that. */
+export async function fromMenu(): Promise<object> {
+  const menu = rowsOf<Numbered & { productName: string; price: number; soldOut: boolean }>(
+    await read("/products?size=1000"),
+  );
+  const product = menu.find(({ soldOut }) => !soldOut);
+  return product ? { productName: product.productName, qty: 2, amt: 2 * product.price } : {};
+}
+
 async function toast(): Promise<object> {
   const foodcaltalogid = await anyOf("foodCatalogs", row => Number(row.stock) > 0, {
     name: "toast",
@@ -44,7 +53,13 @@ const firsts: Readonly<Record<string, First>> = {
   cafeteria: {
     collection: "orders",
     stops: "drink",
-    body: async () => ({ phoneNumber: own("phoneNumber") || "01012345678", productName: "coffee", qty: 2, amt: 1000 }),
+    body: async () => ({
+      phoneNumber: own("phoneNumber") || "01012345678",
+      productName: "coffee",
+      qty: 2,
+      amt: 1000,
+      ...(await fromMenu()),
+    }),
   },
   hotel: {
     collection: "books",

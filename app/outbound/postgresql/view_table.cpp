@@ -29,6 +29,7 @@ std::string view_table::definition(const view_declaration& view, const std::stri
   const auto table = schema + "." + sql_name(view.resource.collection);
   auto sql = "CREATE TABLE " + table + " (id bigint PRIMARY KEY" + column_definitions(type) + ");\n";
   for (const auto& f : view.resource.finders) {
+    if (f.sum_of) continue;
     std::string columns;
     for (const auto field : f.fields) columns.append(sql_name(type.fields[field].name)).append(",");
     sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
@@ -62,7 +63,8 @@ void view_table::put(std::uint64_t id, value row) {
   const bool is_new = id > highest_;
   const bool changes_old_row = !is_new && !asked_for_.empty();
   auto& e = changes_old_row ? find(id) : rows_[id];
-  if (changes_old_row) {
+  const auto stays = [&](const finder_declaration* f) { return e.row && row && key_of(*f, e.row) == key_of(*f, row); };
+  if (changes_old_row && !std::all_of(asked_for_.begin(), asked_for_.end(), stays)) {
     old_rows_changed_ = true;
     has_all_last_ids_ = false;
     for (const auto* const f : asked_for_)

@@ -4,6 +4,7 @@ import { href } from "../../../web/core/router";
 import { More } from "../../../web/parts/endless";
 import { Me } from "../../../web/parts/me";
 import { Empty, Shown } from "../../../web/parts/shown";
+import { inShop } from "./in_shop";
 import { OrderCard } from "./order_card";
 import { useOrders } from "./orders";
 import { say } from "./texts";
@@ -35,11 +36,11 @@ function Orders({ phone }: { phone: string }) {
   );
 }
 
-export const MyOrders = () => (
+export const MyOrders = inShop(() => (
   <>
     <h1>{say("myOrders")}</h1>
     <Me field="phoneNumber" label={say("ordersOf")} kind="phone">
       {phone => <Orders key={phone} phone={phone} />}
     </Me>
   </>
-);
+));

@@ -1,9 +1,9 @@
 // One order as its customer sees it: what it is, how far it has come, and the way out of it.
 
-import { money } from "../../../web/core/format";
 import { Act } from "../../../web/parts/act";
 import { type Step, Way } from "../../../web/parts/way";
 import { Cup } from "./cup";
+import { money } from "./in_shop";
 import { nameOf } from "./menu";
 import { isRefused, type LiveOrders, type Order } from "./orders";
 import { say } from "./texts";

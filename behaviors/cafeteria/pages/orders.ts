@@ -1,6 +1,7 @@
 // The orders of one phone number as they live, and what became of cancels that were asked for on this page.
 
 import { useState } from "preact/hooks";
+import type { NodeEvent } from "../../../web/core/events";
 import { useEvents } from "../../../web/core/live";
 import { request } from "../../../web/core/node";
 import { hasRole } from "../../../web/core/session";
@@ -23,12 +24,17 @@ export interface LiveOrders extends Rows<Order> {
   readonly forget: (id: number) => void;
 }
 
+const lastDigits = (phone: unknown) => String(phone).normalize("NFKC").replace(/\D/g, "").slice(-6);
+
+/** However the reader has spelled the number. */
+export const mayBeOf = (event: NodeEvent, phone: string) => lastDigits(event.phoneNumber) === lastDigits(phone);
+
 /** `phone` empty: none. */
 export function useOrders(phone: string): LiveOrders {
   const [canceled, setCanceled] = useState<ReadonlySet<number>>(new Set());
   const path = phone ? `/mypages/search/findByPhoneNumber?phoneNumber=${encodeURIComponent(phone)}` : undefined;
   const all = useOwnRows<Order>(path, {
-    when: event => event.phoneNumber === phone,
+    when: event => mayBeOf(event, phone),
     // What a customer may follow is his drink: it tells all that comes after the order.
     underWay: ({ id, status }) =>
       status === "Ordered" || status === "Receipted" || canceled.has(id) ? `/drinks/${id}` : undefined,

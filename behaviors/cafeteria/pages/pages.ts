@@ -29,4 +29,16 @@ export const pages: readonly Page[] = [
     load: async () => (await import("./sales")).Sales,
     roles: ["customer", "manager"],
   },
+  {
+    path: "report",
+    title: () => say("report"),
+    load: async () => (await import("./report")).Report,
+    roles: ["manager"],
+  },
+  {
+    path: "set-up",
+    title: () => say("setUp"),
+    load: async () => (await import("./set_up")).SetUpPage,
+    roles: ["manager"],
+  },
 ];

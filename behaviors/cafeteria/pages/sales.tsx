@@ -3,18 +3,18 @@
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { NodeEvent } from "../../../web/core/events";
-import { money } from "../../../web/core/format";
 import { type Options, useLoaded } from "../../../web/core/live";
 import { hasRole } from "../../../web/core/session";
-import { dayInShop } from "../../../web/core/shop_time";
 import { More, useRows } from "../../../web/parts/endless";
 import { Form } from "../../../web/parts/form";
 import { me } from "../../../web/parts/me";
 import { type Numbered, rowsOf } from "../../../web/parts/numbered";
 import { SaveCsv } from "../../../web/parts/save_csv";
 import { Empty, Shown } from "../../../web/parts/shown";
+import { inShop, money, today } from "./in_shop";
 import { nameOf } from "./menu";
 import { lastMonths, monthName } from "./months";
+import { mayBeOf } from "./orders";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./sales.css";
@@ -32,11 +32,12 @@ const follow = (when: (event: NodeEvent) => boolean): Pick<Options, "after"> =>
 const of = (phone: string) => `phoneNumber=${encodeURIComponent(phone)}`;
 
 function Month({ phone, month, sums }: { phone: string; month: string; sums: Signal<Sums> }) {
-  const when = (event: NodeEvent) => event.phoneNumber === phone && event.yyyymm === month;
+  const when = (event: NodeEvent) => mayBeOf(event, phone) && event.yyyymm === month;
   const [loaded] = useLoaded(`/sales/search/findByPhoneNumberAndYyyymm?${of(phone)}&yyyymm=${month}`, follow(when));
   const { data } = loaded.value;
   useEffect(() => {
-    if (data !== undefined) sums.value = { ...sums.peek(), [month]: rowsOf<Sale>(data)[0]?.sumAmt ?? 0 };
+    if (data !== undefined)
+      sums.value = { ...sums.peek(), [month]: rowsOf<Sale>(data).reduce((all, sale) => all + sale.sumAmt, 0) };
   }, [data, month, sums]);
   const sum = sums.value[month];
   const most = Math.max(1, ...Object.values(sums.value));
@@ -51,7 +52,7 @@ function Month({ phone, month, sums }: { phone: string; month: string; sums: Sig
 
 function Months({ phone }: { phone: string }) {
   const sums = useSignal<Sums>({});
-  const months = useMemo(() => lastMonths(dayInShop(), MONTHS), []);
+  const months = useMemo(() => lastMonths(today(), MONTHS), []);
   return (
     <section class="card">
       <h2>{say("months")}</h2>
@@ -95,7 +96,7 @@ function Entries({ entries }: { entries: readonly Entry[] }) {
 }
 
 function Ledger({ phone }: { phone: string }) {
-  const when = (event: NodeEvent) => event.phoneNumber === phone && event.context === "sale";
+  const when = (event: NodeEvent) => mayBeOf(event, phone) && event.context === "sale";
   const path = `/salePages/search/findByPhoneNumber?${of(phone)}`;
   const ledger = useRows<Entry>(path, follow(when));
   return (
@@ -118,7 +119,7 @@ function Ledger({ phone }: { phone: string }) {
   );
 }
 
-export function Sales() {
+export const Sales = inShop(() => {
   const [phone, setPhone] = useState(me("phoneNumber"));
   const field = { name: "phoneNumber", label: say("phone"), kind: "phone", required: true, maxLength: 32 } as const;
   const seesAll = hasRole("manager");
@@ -144,4 +145,4 @@ export function Sales() {
       )}
     </>
   );
-}
+});

@@ -3,6 +3,45 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
+        /** dailySale */
+        dailySale: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * Format: int64
+             * @description Orders that were paid back.
+             */
+            readonly cancels: number;
+            /**
+             * Format: date
+             * @description Where the shop is.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description Paid, and not canceled.
+             */
+            readonly orders: number;
+            readonly productName: string | null;
+            /**
+             * Format: int64
+             * @description Drinks of these orders.
+             */
+            readonly qty: number;
+            /**
+             * Format: int64
+             * @description What they brought.
+             */
+            readonly sumAmt: number;
+            /** @example 202102 */
+            readonly yyyymm: string | null;
+        };
         /** drink */
         drink: {
             readonly _links?: {
@@ -25,7 +64,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -66,7 +105,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -106,7 +145,7 @@ export type components = {
             /** Format: int64 */
             readonly id?: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             phoneNumber: string;
@@ -141,7 +180,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -187,12 +226,36 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
             /** @enum {string} */
             readonly status: "PaymentApproved" | "PaymentCanceled";
+        };
+        /** product */
+        product: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description Of one, in the currency's minor unit: won, cents.
+             * @example 500
+             */
+            price: number;
+            /**
+             * @description What to drink.
+             * @example coffee
+             */
+            productName: string;
+            /** @description It is shown, and cannot be ordered. */
+            soldOut: boolean;
         };
         /** sale */
         sale: {
@@ -205,7 +268,7 @@ export type components = {
             /** Format: int64 */
             readonly id?: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -240,7 +303,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it.
+             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -259,6 +322,29 @@ export type components = {
              * @example 202102
              */
             readonly yyyymm: string;
+        };
+        /** shop */
+        shop: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @description Whether the shop's page has a field for an e-mail address. */
+            asksForEmail: boolean;
+            /**
+             * @description Of all prices and amounts (ISO 4217). A change converts none of them.
+             * @example KRW
+             */
+            currency: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * @description Days and months begin when they do there (IANA).
+             * @example Asia/Seoul
+             */
+            timeZone: string | null;
         };
     };
     responses: never;

@@ -1,8 +1,8 @@
 // The shop: choose a drink, order and pay, and see it being made.
 
 import { useState } from "preact/hooks";
-import { money } from "../../../web/core/format";
 import { request } from "../../../web/core/node";
+import { language } from "../../../web/core/preferences";
 import { href } from "../../../web/core/router";
 import { own } from "../../../web/core/session";
 import { type Field, Form, type Values } from "../../../web/parts/form";
@@ -11,7 +11,8 @@ import { numbered } from "../../../web/parts/numbered";
 import { Quantity } from "../../../web/parts/quantity";
 import { Empty, Shown } from "../../../web/parts/shown";
 import { Cup } from "./cup";
-import { type Drink, menu, nameOf } from "./menu";
+import { inShop, money, setUp } from "./in_shop";
+import { nameOf, type Product, samples, useMenu } from "./menu";
 import { OrderCard } from "./order_card";
 import { type LiveOrders, type Order, useOrders } from "./orders";
 import { say } from "./texts";
@@ -20,26 +21,38 @@ import "./shop.css";
 const QTY_MAX = 20; // for one customer at the counter; the node takes more
 const SHOWN = 4;
 
-interface Choice {
-  readonly drink: Drink;
-  readonly qty: number;
+interface MenuProps {
+  readonly menu: readonly Product[];
+  readonly chosen: Product | undefined;
+  readonly onChoose: (name: string) => void;
 }
 
-function Menu({ chosen, onChoose }: { chosen: Drink; onChoose: (drink: Drink) => void }) {
+function Menu({ menu, chosen, onChoose }: MenuProps) {
   return (
     <fieldset class="menu-card">
       <legend>{say("whatToDrink")}</legend>
-      {menu.map(drink => (
-        <label key={drink.product}>
-          <input type="radio" name="drink" checked={drink === chosen} onChange={() => onChoose(drink)} />
-          <Cup product={drink.product} size={64} />
-          <span>{nameOf(drink.product)}</span>
-          <small>{money(drink.price)}</small>
+      {menu.map(({ id, productName, price, soldOut }) => (
+        <label key={id}>
+          <input
+            type="radio"
+            name="drink"
+            checked={id === chosen?.id}
+            disabled={soldOut}
+            onChange={() => onChoose(productName)}
+          />
+          <Cup product={productName} size={64} />
+          <span>{nameOf(productName)}</span>
+          <small>{soldOut ? say("soldOut") : money(price)}</small>
         </label>
       ))}
     </fieldset>
   );
 }
+
+const emailFields = (): readonly Field[] =>
+  setUp.value?.asksForEmail
+    ? [{ name: "email", label: say("email"), kind: "text", maxLength: 254, hint: say("emailHint") }]
+    : [];
 
 // Whoever has signed in orders for himself.
 function phoneFields(): readonly Field[] {
@@ -49,26 +62,33 @@ function phoneFields(): readonly Field[] {
   return [{ ...field, value, hint: say("phoneHint") }];
 }
 
-function Counter({ live }: { live: LiveOrders }) {
-  const [{ drink, qty }, choose] = useState<Choice>({ drink: menu[0] as Drink, qty: 1 });
-  const amt = drink.price * qty;
+// Where the chosen drink sells out, no other takes its place: nobody orders what she has not chosen.
+function Counter({ menu, live }: { menu: readonly Product[]; live: LiveOrders }) {
+  const offered = menu.filter(({ soldOut }) => !soldOut);
+  const [productName, choose] = useState(offered[0]?.productName);
+  const [qty, setQty] = useState(1);
+  const drink = offered.find(product => product.productName === productName);
+  const amt = (drink?.price ?? 0) * qty;
   const order = async (values: Values) => {
     const phoneNumber = own("phoneNumber") || String(values.phoneNumber).trim();
-    const body = { phoneNumber, productName: drink.product, qty, amt };
+    const body = { phoneNumber, productName, qty, amt, language: language.value, email: values.email };
     const isShown = phoneNumber === me("phoneNumber");
     if (!isShown) setMe("phoneNumber", phoneNumber); // first: whoever loads the page anew meanwhile finds his order
     const ordered = numbered(await request<Order>("POST", "/orders", { body }));
     if (isShown) live.put(ordered);
-    choose({ drink, qty: 1 });
+    setQty(1);
   };
   return (
     <section class="card counter">
-      <Menu chosen={drink} onChoose={next => choose({ drink: next, qty })} />
+      <Menu menu={menu} chosen={drink} onChoose={choose} />
       <div class="how-many-drinks">
         <span aria-hidden="true">{say("howMany")}</span>
-        <Quantity label={say("howMany")} value={qty} max={QTY_MAX} onChange={next => choose({ drink, qty: next })} />
+        <Quantity label={say("howMany")} value={qty} max={QTY_MAX} onChange={setQty} />
       </div>
-      <Form fields={phoneFields()} send={say("order", { amt: money(amt) })} onSend={order} />
+      <div hidden={!drink}>
+        <Form fields={[...phoneFields(), ...emailFields()]} send={say("order", { amt: money(amt) })} onSend={order} />
+      </div>
+      {!drink && <Empty>{say(offered.length > 0 ? "chooseDrink" : "allSoldOut")}</Empty>}
     </section>
   );
 }
@@ -96,15 +116,18 @@ function Latest({ live }: { live: LiveOrders }) {
   );
 }
 
-export function Shop() {
+export const Shop = inShop(() => {
   const live = useOrders(me("phoneNumber"));
+  const [menu, readMenu] = useMenu();
   return (
     <>
       <h1>{say("shop")}</h1>
       <div class="shop">
-        <Counter live={live} />
+        <Shown of={menu} onRetry={readMenu}>
+          {all => <Counter menu={all.length > 0 ? all : samples} live={live} />}
+        </Shown>
         <Latest live={live} />
       </div>
     </>
   );
-}
+});

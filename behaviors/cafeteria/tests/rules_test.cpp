@@ -28,7 +28,8 @@ const auto was_canceled = compose<order_canceled>(was_ordered, status{order_stat
 const auto was_reverted = compose<order_cancel_reverted>(was_ordered);
 
 const auto pay = compose<approve_payment>(order_id{11}, two_coffees);
-const auto was_paid = compose<payment_approved>(pay, yyyymm{"202102"}, create_time{feb_2021}, status{payment_status::payment_approved});
+const auto was_paid =
+    compose<payment_approved>(pay, yyyymm{"202102"}, day_of_month{25}, create_time{feb_2021}, status{payment_status::payment_approved});
 const auto was_refunded = compose<payment_canceled>(was_paid, status{payment_status::payment_canceled}, voided{false});
 const auto was_voided = compose<payment_canceled>(was_refunded, voided{true});
 

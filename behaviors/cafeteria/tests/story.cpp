@@ -5,6 +5,7 @@
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
+#include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "tests/sim/story.hpp"
 
@@ -92,7 +93,24 @@ void check_sales(const final_state& end, std::map<std::string, std::int64_t> sta
     found.expect(ledger[key] == sum, "the ledger of ", key, " ends with ", ledger[key], ", not ", sum);
 }
 
+void check_report(const final_state& end, findings& found) {
+  std::int64_t amounts = 0, standing = 0, canceled = 0;
+  for (const auto& [id, o] : end.rows<order>("order")) {
+    const bool stands = o.status == order_status::ordered;
+    ++(stands ? standing : canceled);
+    amounts += stands ? o.amt : 0;
+  }
+  for (const auto& [id, day] : end.view<daily_sale>("dailySale")) {
+    amounts -= day.sum_amt;
+    standing -= day.orders;
+    canceled -= day.cancels;
+  }
+  found.expect(amounts == 0 && standing == 0 && canceled == 0, "the report lacks ", standing, " orders of ", amounts, ", and ", canceled,
+               " cancels");
+}
+
 void check(const final_state& end, findings& found) {
+  check_report(end, found);
   check_sales(end, check_orders(end, found), found);
   std::map<std::string, int> names;
   for (const auto& [id, o] : end.rows<order>("order")) ++names[o.product_name];

@@ -7,7 +7,7 @@ from chromium import PHONE
 from crema import drink_of, id_of, place, run, set_status, wait_until
 from playwright.sync_api import expect
 
-PAGES = ["shop", "barista", "my-orders", "sales"]
+PAGES = ["shop", "barista", "my-orders", "sales", "report"]
 
 
 def order(page, phone, drink="Latte"):

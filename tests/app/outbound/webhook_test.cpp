@@ -29,7 +29,7 @@ outbound::webhook_sink sink_to(const std::string& url, milliseconds timeout = pa
 }
 
 outgoing_notification letter(std::string to = "01033132570", std::string text = "Your drink is ready.") {
-  outgoing_notification n{"cafeteria-00c0ffee-4711-1", std::move(to), std::move(text), {}};
+  outgoing_notification n{{std::move(to), std::move(text)}, "cafeteria-00c0ffee-4711-1", {}};
   n.trace.trace_id.fill(0xAB);
   n.trace.span_id.fill(0xCD);
   return n;

@@ -121,10 +121,10 @@ export class Lab {
   }
 
   private async prepare(): Promise<void> {
-    const { orders, needs = [] } = this.subject;
+    const { orders, offered, needs = [] } = this.subject;
     const named: Record<string, number> = {};
     for (const { collection, as, body = {} } of needs) named[as] = await this.make(collection, body);
-    this.body = { ...exampleOf(collectionNamed(this.declaration, orders)), ...named };
+    this.body = { ...exampleOf(collectionNamed(this.declaration, orders)), ...named, ...(await offered?.()) };
   }
 
   /** Customers who order one after the other. */

@@ -1,6 +1,7 @@
 // What a drill has to know of a system: which request begins the whole way, and who takes part in it.
 
 import type { Collection, Declaration } from "../../core/declaration";
+import { fromMenu } from "../../welcome/first";
 
 export interface Subject {
   /** The collection whose rows customers make. */
@@ -9,6 +10,8 @@ export interface Subject {
   readonly partner?: string;
   /** The context that is told afterwards. */
   readonly later: string;
+  /** Fields of an order that depend on what the system sells now. */
+  readonly offered?: () => Promise<object>;
   /** What has to be there first, and the field that names it. */
   readonly needs?: readonly {
     readonly collection: string;
@@ -20,7 +23,7 @@ export interface Subject {
 const ENOUGH = 100_000;
 
 export const subjects: Readonly<Record<string, Subject>> = {
-  cafeteria: { orders: "orders", partner: "payment", later: "drink" },
+  cafeteria: { orders: "orders", partner: "payment", later: "drink", offered: fromMenu },
   hotel: { orders: "books", partner: "pay", later: "alarm" },
   preorder: { orders: "preReservations", partner: "payment", later: "receipt" },
   rewards: { orders: "missions", later: "reward" },

@@ -1,0 +1,65 @@
+#include "actors/runtime/reference_data.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "storage/tables/queries.hpp"
+
+namespace crema::actors {
+
+void reference_data::renew(std::function<void(std::optional<rejection>)> then) {
+  const auto asked_ms = time_.steady_ms();
+  renewed_ms_ = asked_ms;
+  catch_up_([weak = weak_from_this(), asked_ms, then = std::move(then)](std::optional<rejection> why) {
+    if (const auto self = weak.lock(); self && !why) {
+      self->invalidate();  // first: who sees the new lease does not get the old rows
+      self->lease_end_ms_ = asked_ms + lease.count();
+    }
+    then(std::move(why));
+  });
+}
+
+// It is renewed half-way, so that under load nobody waits.
+bool reference_data::has_lease() {
+  const auto now = time_.steady_ms();
+  if (now >= lease_end_ms_) return false;
+  if (now - renewed_ms_ >= lease.count() / 2) renew([](const auto&) {});
+  return true;
+}
+
+reference_data::tables reference_data::load() const {
+  const page_request everything{.limit = std::numeric_limits<std::uint32_t>::max(), .sort = {}};
+  tables all;
+  for (const auto& c : system_.contexts) {
+    if (!c.is_reference_data) continue;
+    auto& rows = all[c.state];
+    for (shard_id shard = 0; shard < settings_.place.shards; ++shard) {
+      auto found = storage::list_rows(*state_of_(shard).read(), *c.resource, {false, c.index}, everything, 0);
+      for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
+    }
+    std::sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  }
+  return all;
+}
+
+std::shared_ptr<const reference_data::tables> reference_data::cached() {
+  const std::lock_guard lock(mutex_);
+  if (const auto generation = generation_.load(); generation != cached_generation_) {
+    cached_ = std::make_shared<const tables>(load());
+    cached_generation_ = generation;
+  }
+  return cached_;
+}
+
+std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
+  if (!read_) {
+    leased_ = all_.catch_up_ && all_.has_lease();
+    read_ = all_.cached();
+  }
+  const auto found = read_->find(&state);
+  if (found == read_->end())
+    throw std::logic_error("a rule reads all of '" + std::string(state.name) + "'; say so in its declaration: .is_reference_data()");
+  return found->second;
+}
+
+}  // namespace crema::actors

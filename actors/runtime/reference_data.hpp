@@ -1,0 +1,69 @@
+// The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 74).
+//
+// In one shard, a commit that changes them drops the cache before its answer leaves. With several, they are read from this node's replicas
+// under a lease, which begins when the replicas are asked to catch up. The answer to a change waits until every older lease has ended.
+//
+// Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <mutex>
+
+#include "actors/runtime/clock.hpp"
+#include "actors/settings.hpp"
+#include "behaviors/core/declaration.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+class reference_data : public std::enable_shared_from_this<reference_data> {
+ public:
+  /// The same on all nodes of a cluster, of any version: FROZEN.
+  static constexpr milliseconds lease{200};
+  using tables = std::map<const record_type*, std::vector<reference_row>>;
+
+  /// `state_of`: what this node has of a shard. `catch_up`: empty where there is one shard.
+  reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time,
+                 std::function<const storage::store&(shard_id)> state_of, await_replicas catch_up)
+      : system_(system), settings_(settings), time_(time), state_of_(std::move(state_of)), catch_up_(std::move(catch_up)) {}
+
+  /// They are read anew for the next decision.
+  void invalidate() noexcept { ++generation_; }
+  /// Begins a new lease, and calls `then` with why not, or with nothing. Any thread may call back.
+  void renew(std::function<void(std::optional<rejection>)> then);
+
+  /// What one decision looks up. Throws what the store throws.
+  class reading final : public lookups {
+   public:
+    explicit reading(reference_data& all) : all_(all) {}
+    std::span<const reference_row> rows_of(const record_type& state) override;
+    timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
+    /// The decision has to be made again after renew(). A refusal always is: its caller may have read a change that is not answered yet.
+    bool may_be_stale(bool refused) const noexcept { return read_ && all_.catch_up_ && (refused || !leased_); }
+
+   private:
+    reference_data& all_;
+    std::shared_ptr<const tables> read_;
+    bool leased_ = false;
+  };
+
+ private:
+  bool has_lease();
+  std::shared_ptr<const tables> cached();
+  tables load() const;
+
+  const system_declaration& system_;
+  const runtime_settings& settings_;
+  const clock& time_;
+  const std::function<const storage::store&(shard_id)> state_of_;
+  const await_replicas catch_up_;
+  std::atomic<std::uint64_t> generation_{1};
+  std::atomic<std::int64_t> lease_end_ms_{0}, renewed_ms_{0};
+  std::mutex mutex_;  // guards the two below
+  std::uint64_t cached_generation_ = 0;
+  std::shared_ptr<const tables> cached_;
+};
+
+}  // namespace crema::actors

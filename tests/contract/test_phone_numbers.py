@@ -1,0 +1,97 @@
+"""One person is one customer, however she writes her number: also in data from before."""
+
+import pytest
+
+from crema import all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
+from people import People
+
+SPELLINGS = ["010-1234-5678", "01012345678", "010 1234 5678", "+82 10-1234-5678"]
+HERS, OTHERS = "01012345678", "01099998888"
+
+
+def sums(node):
+    return sorted((sale["phoneNumber"], sale["sumAmt"]) for _, sale in all_rows(node, "sales"))
+
+
+def restore(source, target, *options):
+    said = run("restore", source, "--data", target, *options)
+    assert said.returncode == 0, said.stderr
+    checked = run("verify", "--data", target)
+    assert checked.returncode == 0, checked.stdout + checked.stderr
+    return said.stdout
+
+
+def test_all_spellings_are_stored_and_found_as_one(node):
+    assert {node.post("/orders", json=order_body(spelling)).json()["phoneNumber"] for spelling in SPELLINGS} == {HERS}
+    assert sums(node) == [(HERS, 4000)]
+    for spelling in SPELLINGS:
+        wait_until(lambda: len(mypages(node, spelling)) == 4, what=f"four orders of {spelling}")
+    refused = node.post("/orders", json=order_body("abc"))
+    assert (refused.status_code, refused.json()["field"]) == (422, "phoneNumber") and "such as" in refused.json()["detail"]
+
+
+@pytest.fixture
+def before(make_node):
+    """A stopped node that stored each number as it came. Order 3 is canceled, and the cancel of order 4 is still under way."""
+    node = make_node({"shop.country": ""})
+    for spelling in [*SPELLINGS, SPELLINGS[0], OTHERS, "abc"]:
+        place(node, spelling)
+    assert set_status(node, "/orders/3", "OrderCanceled").ok
+    wait_until(lambda: (SPELLINGS[2], 0) in sums(node), what="the cancel")
+    node.context("sale").stop()
+    assert set_status(node, "/orders/4", "OrderCanceled").ok
+    wait_until(lambda: node.get("/payments/4").json()["status"] == "PaymentCanceled", what="the second cancel")
+    node.stop()
+    del node.settings["shop.country"]
+    return node
+
+
+def test_data_from_before_are_found_by_any_spelling_and_only_by_their_customer(before, tmp_path):
+    people = People(tmp_path)
+    before.settings.update(people.settings)
+    node, her = before.start(), {"Authorization": "Bearer " + people.token("customer", phoneNumber="+821012345678")}
+    place(node, "010.1234.5678", her)
+
+    def found(spelling, **paging):
+        answer = node.get("/mypages/search/findByPhoneNumber", params={"phoneNumber": spelling, **paging}, headers=her)
+        return [row["id"] for row in answer.json()] if answer.ok else answer.status_code
+
+    for spelling in SPELLINGS:
+        wait_until(lambda: found(spelling) == [1, 2, 3, 4, 5, 8], what=f"her orders by {spelling}")
+    assert [found(HERS, size=4, page=page) for page in (0, 1)] == [[3, 4, 5, 8], [1, 2]]
+    assert found(OTHERS) == found("abc") == 403
+    assert [node.get(f"/orders/{n}", headers=her).status_code for n in (1, 6, 7)] == [200, 404, 404]
+
+
+@pytest.mark.parametrize("shards", [(1, 1), (3, 3), (3, 2)])
+def test_a_restore_makes_one_customer_of_them(before, make_node, tmp_path, shards):
+    assert "rewritten" not in restore(before.data, tmp_path / "old", "--shards", shards[0])
+    assert "rewritten: 3 spellings" in restore(tmp_path / "old", tmp_path / "new", "--shards", shards[1], "--set", "shop.country=KR")
+    node = make_node(started=False)
+    restore(tmp_path / "new", node.data, "--shards", 1)
+    node.start()
+    wait_until(lambda: sums(node) == [(HERS, 3000), (OTHERS, 1000), ("abc", 1000)], what="one sale of hers")
+    assert set_status(node, "/orders/1", "OrderCanceled").ok
+    place(node, SPELLINGS[3], amt=5)
+    wait_until(lambda: all_rows(node, "salePages")[-1][1]["sumAmt"] == dict(sums(node))[HERS] == 2005, what="her sale and her ledger")
+    books_balance(node)
+    assert not any(spelling in node.get("/events").text for spelling in SPELLINGS if spelling != HERS)
+
+
+def test_she_is_forgotten_in_every_spelling(before, make_node):
+    assert before.start().post("/orders", json={**order_body(HERS), "email": "her@example.com"}).ok
+    nothing_under_way(before)
+    before.stop()
+    node = make_node(started=False)
+    restore(before.data, node.data, "--forget", "phoneNumber=010.1234.5678")
+    assert [(phone[:9], amount) for phone, amount in sums(node.start())] == [(OTHERS[:9], 1000), ("abc", 1000), ("forgotten", 4000)]
+    node.stop()
+    stored = (node.data / "data.mdb").read_bytes()
+    assert [text for text in [*SPELLINGS, "her@example.com", OTHERS] if text.encode() in stored] == [OTHERS]
+
+
+def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path):
+    node = make_node({"shop.country": "US"})
+    place(node, "(201) 555-0123")
+    node.stop()
+    assert "rewritten" not in restore(node.data, tmp_path / "new")
