@@ -23,6 +23,7 @@ actors::runtime_settings with_menu() {
 
 struct till : stepped_node {
   till() : stepped_node(cafeteria::cafeteria(), with_menu()) {
+    run_until_idle();
     REQUIRE_FALSE(ask("menu", {}, cafeteria::add_product{"latte", 100}).refused);
   }
 
@@ -40,6 +41,7 @@ struct till_among_shards : till {
   till_among_shards() {
     catch_up = [this](auto go) { waiting.push_back(std::move(go)); };
     crash();
+    run_until_idle();
   }
   void replicate_price(std::int64_t price) {
     const auto tx = disk()->write();
@@ -67,6 +69,7 @@ TEST_CASE("reference data: a change counts from its answer on, and after a resta
   REQUIRE_FALSE(n.ask("menu", 1, cafeteria::change_product{200}).refused);
   CHECK_FALSE(n.order_at(100)->ok());
   n.crash();
+  n.run_until_idle();
   CHECK_FALSE(n.order_at(100)->ok());
   CHECK(n.order_at(200)->ok());
 }

@@ -276,7 +276,7 @@ TEST_CASE("threads: given a database that fails now and then, while people order
   n.node->stop();
   CHECK(copy->committed().events == 800);  // ordered, paid, counted, and a drink to make
   std::int64_t sold = 0;
-  for (const auto& [id, row] : copy->committed().views.back().all()) sold += row.as<sale_page>()->amt;
+  for (const auto& [id, row] : copy->committed().views.at(2).all()) sold += row.as<sale_page>()->amt;
   CHECK(sold == 2000);
 }
 

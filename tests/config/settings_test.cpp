@@ -30,8 +30,8 @@ std::string another_value(const declaration& d, const setting& present) {
     return std::to_string(*n < d.max ? *n + 1 : *n - 1);
   }
   if (d.type == kind::choice) return d.choices.at(1);
-  for (const std::string text :
-       {"blue", "team=5", "10.0.0.1", "localhost:81", "https://other.example", "postgresql://db/shop", "Asia/Seoul"})
+  for (const std::string text : {"blue", "team=5", "10.0.0.1", "localhost:81", "https://other.example", "postgresql://db/shop",
+                                 "Asia/Seoul", "KRW", "DE", "smtp://mail", "cafe@example.com"})
     if (!d.accepts || d.accepts(text)) return text;
   return {};
 }

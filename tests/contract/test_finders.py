@@ -9,7 +9,7 @@ AMOUNTS = [300, 100, 200, 100, 500, 400, 200]
 
 @pytest.fixture(scope="module")
 def customer(node):
-    phone = "finders"
+    phone = "01077770001"
     orders = [place(node, phone, amt=amt) for amt in AMOUNTS]
     wait_until(lambda: len(mypages(node, phone)) == len(orders), what="mypages")
     return phone, orders
@@ -77,8 +77,8 @@ def test_the_pages_of_a_plain_array_have_every_row_once(node, customer):
 def test_without_a_size_a_finder_has_as_many_rows_a_page_as_are_allowed(make_node):
     fresh = make_node({"http.pageSizeMax": "5", "http.pageSizeDefault": "2"})
     for _ in range(12):
-        place(fresh, "many")
-    found = list(pages(fresh, "/orders/search/findByPhoneNumber?phoneNumber=many"))
+        place(fresh, "01077770002")
+    found = list(pages(fresh, "/orders/search/findByPhoneNumber?phoneNumber=01077770002"))
     assert [p["page"]["totalElements"] for p in found] == [12, 12, 12]
     assert [len(p["_embedded"]["orders"]) for p in found] == [5, 5, 2]
 

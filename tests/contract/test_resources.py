@@ -206,7 +206,7 @@ def test_finders_find_by_the_whole_text_only(node, phone):
 
 
 def test_finder_parameters_are_percent_decoded(node, phone):
-    odd = f"+82 {phone[:6]}&é"
+    odd = f"+82 {phone[1:3]}–{phone[3:]}"
     place(node, odd)
     assert len(embedded(node.get("/orders/search/findByPhoneNumber", params={"phoneNumber": odd}), "orders")) == 1
 

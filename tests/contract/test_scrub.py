@@ -15,8 +15,9 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     node.stop()
     data = node.data / "data.mdb"
     content = data.read_bytes()
-    assert product.encode() in content
-    data.write_bytes(content.replace(product.encode(), product.replace("spoilt", "spoilu").encode()))
+    in_row = bytes([2 << 2 | 2, len(product)]) + product.encode()  # as an order's second field: the report's index has the name, too
+    assert in_row in content
+    data.write_bytes(content.replace(in_row, in_row.replace(b"spoilt", b"spoilu")))
     node.start()
     storage = wait_until(lambda: damaged(node), SCRUB_DEADLINE_S, "damaged values in health")
     assert storage["status"] == "UP"

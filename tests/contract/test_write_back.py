@@ -51,7 +51,7 @@ def test_a_repeated_request_gets_the_first_answer_though_what_it_had_read_is_not
 
 
 def test_a_new_resource_gets_its_read_only_fields_here(node):
-    body = {"phoneNumber": "1", "productName": "tea", "qty": 1, "amt": 1}
+    body = {"phoneNumber": "01012345678", "productName": "tea", "qty": 1, "amt": 1}
     assert node.post("/orders", json={**body, "id": None, "status": None, "createTime": None, "_links": {}}).status_code == 201
     refused(node.post("/orders", json={**body, "status": "Ordered"}), 422, "status")
     refused(node.post("/orders", json={**body, "id": 7}), 422, "id")

@@ -254,21 +254,21 @@ TEST_CASE("hotel pay: given no payment or one already taken back, when voided or
 // ---- alarm
 
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
-  const send_alarm c{11, 4711, "guest 10", "Your booking is made"};
+  const send_alarm c{11, 4711, "guest 10", "Your booking is made", "Booked"};
   const auto by_default = only<notified>(alarms{}.under(defaults_of(hotel::hotel())).when(c));
-  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", feb_2021}}));
-  CHECK(same_facts(alarms::of(by_default).state, by_default));
+  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", feb_2021, 11, "Booked"}}));
+  CHECK(answered(alarms::of(by_default).state) == answered(by_default));
   const auto set = only<notified>(alarms{}.where("alarm.prefix", std::string("Dear guest,")).when(c));
   CHECK(set.text == "Dear guest, Your booking is made");
 }
 
 TEST_CASE("hotel alarm: given it was sent, when sent again, then nothing changes") {
   CHECK(nothing_came_of(
-      alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", "Your booking is made"})));
+      alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", "Your booking is made", "Booked"})));
 }
 
 TEST_CASE("hotel alarm: two notifications share a key only if booking, receiver and text are the same") {
-  const send_alarm c{11, 4711, "guest 10", "Your booking is made"};
+  const send_alarm c{11, 4711, "guest 10", "Your booking is made", "Booked"};
   auto other = c;
   CHECK(alarm_key(other) == alarm_key(c));
   other.booking = 12;  // of the same bookId
@@ -410,12 +410,12 @@ TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
   const auto system = hotel::hotel();
   const auto booking = told_by(system, was_booked);
   REQUIRE(booking.size() == 2);
-  CHECK(same(as<send_alarm>(booking[0].command), send_alarm{11, 11, "guest 10", "Your booking is made"}));
-  CHECK(same(as<send_alarm>(booking[1].command), send_alarm{11, 11, "host 20", "Your room is booked"}));
+  CHECK(same(as<send_alarm>(booking[0].command), send_alarm{11, 11, "guest 10", "Your booking is made", "Booked"}));
+  CHECK(same(as<send_alarm>(booking[1].command), send_alarm{11, 11, "host 20", "Your room is booked", "Booked"}));
   const auto payment = told_by(system, was_paid);
   REQUIRE(payment.size() == 2);
-  CHECK(same(as<send_alarm>(payment[0].command), send_alarm{11, 11, "guest 10", "Your payment is approved"}));
-  CHECK(same(as<send_alarm>(payment[1].command), send_alarm{11, 11, "host 20", "Your room is paid"}));
+  CHECK(same(as<send_alarm>(payment[0].command), send_alarm{11, 11, "guest 10", "Your payment is approved", "PayApproved"}));
+  CHECK(same(as<send_alarm>(payment[1].command), send_alarm{11, 11, "host 20", "Your room is paid", "PayApproved"}));
   for (const auto& t : booking) CHECK(t.key == alarm_key(as<send_alarm>(t.command)));
 }
 
@@ -446,14 +446,14 @@ TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, th
   CHECK_FALSE(all[0].to.has_value());  // the booking's own number
   CHECK(same(as<release_stay>(all[1].command), release_stay{1, 11, may_8}));
   CHECK(all[1].key == calendar_key(1));
-  CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", "Your booking is canceled"}));
+  CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", "Your booking is canceled", "BookCanceled"}));
 }
 
 TEST_CASE("hotel: the guest is told of a canceled payment, and nobody of a voided one") {
   const auto system = hotel::hotel();
   const auto all = told_by(system, was_refunded);
   REQUIRE(all.size() == 1);
-  CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", "Your payment is canceled"}));
+  CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", "Your payment is canceled", "PayCanceled"}));
   CHECK(told_by(system, was_voided).empty());
 }
 
