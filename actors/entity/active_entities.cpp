@@ -9,19 +9,20 @@ namespace crema::actors {
 
 namespace {
 constexpr std::size_t pooled_max = 32;
+constexpr std::size_t remembered_keys_max = 1024;  // of one partition; then all are forgotten
 constexpr milliseconds unused_under_pressure{500};
 }  // namespace
 
 std::uint64_t active_entities::id_of(const storage::address& to) {
   if (to.key.empty()) return to.id;
-  const auto known = ids_by_key_.find(to.key);
-  if (known != ids_by_key_.end()) return known->second;
+  for (const auto* const ids : {&ids_by_key_, &stored_ids_})
+    if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
   const auto key = storage::unique_key(context_.index, to.key);
   std::optional<std::uint64_t> stored;
   if (shared_.store.may_have(storage::table::index, key)) stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
-  const auto id = stored ? *stored : shared_.allocate_id(context_.index);
-  ids_by_key_.emplace(to.key, id);
-  return id;
+  if (!stored) return ids_by_key_[to.key] = shared_.allocate_id(context_.index);
+  if (stored_ids_.size() == remembered_keys_max) stored_ids_.clear();
+  return stored_ids_[to.key] = *stored;
 }
 
 void active_entities::deliver(delivery_ptr d) {

@@ -83,9 +83,10 @@ class active_entities {
   services& shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::list<slot> by_use_;                          // least recently used first
-  std::unordered_map<std::uint64_t, place> slots_;  // by number
-  std::unordered_map<std::string, std::uint64_t> ids_by_key_;
+  std::list<slot> by_use_;                                     // least recently used first
+  std::unordered_map<std::uint64_t, place> slots_;             // by number
+  std::unordered_map<std::string, std::uint64_t> ids_by_key_;  // of active ones whose key may not be in the index yet
+  std::unordered_map<std::string, std::uint64_t> stored_ids_;  // as the index had them; a key keeps its number
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };

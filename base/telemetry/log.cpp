@@ -2,12 +2,14 @@
 
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/ansicolor_sink.h>
+#include <spdlog/sinks/base_sink.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <climits>
 #include <cstdio>
 #include <memory>
 #include <mutex>
@@ -139,6 +141,28 @@ void write_everywhere(const logging& on, level l, std::string_view message, cons
   if (on.file) write(on, on.file->sink(), l, json_members(message, fields));
 }
 
+// For a standard error that is no terminal. spdlog's own sinks make a system call for each line.
+class gathering_stderr_sink final : public spdlog::sinks::base_sink<std::mutex> {
+  void sink_it_(const spdlog::details::log_msg& line) override {
+    spdlog::memory_buf_t text;
+    formatter_->format(line, text);
+    if (lines_.size() + text.size() > PIPE_BUF) flush_();  // so much stays whole in a pipe that several processes write to
+    lines_.append(text.data(), text.size());
+  }
+  void flush_() override {
+    std::fwrite(lines_.data(), 1, lines_.size(), stderr);
+    std::fflush(stderr);
+    lines_.clear();
+  }
+
+  std::string lines_;
+};
+
+spdlog::sink_ptr console_sink() {
+  if (::isatty(STDERR_FILENO) == 0) return std::make_shared<gathering_stderr_sink>();
+  return std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
+}
+
 spdlog::sink_ptr with_pattern(spdlog::sink_ptr sink, bool json) {
   sink->set_formatter(std::make_unique<spdlog::pattern_formatter>(json ? json_pattern : text_pattern, spdlog::pattern_time_type::utc));
   return sink;
@@ -184,7 +208,7 @@ void start_logging(const log_settings& settings) {
   try {
     on->console_json =
         settings.format == log_settings::style::json || (settings.format == log_settings::style::automatic && ::isatty(STDERR_FILENO) == 0);
-    on->console = with_pattern(std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>(), on->console_json);
+    on->console = with_pattern(console_sink(), on->console_json);
     open_files(*on, settings);
   } catch (const std::exception& e) {  // spdlog_ex, filesystem_error
     throw std::runtime_error(std::string("The log files cannot be opened: ") + e.what());
@@ -259,7 +283,8 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
   const auto for_console = on->console_json ? json_members(message, fields) : text_line(message, fields);
   if (!on->file) return on->queue->add_lasting(on->console, nullptr, message_of(level::info, for_console), std::move(done));
   write(*on, on->console, level::info, for_console);
-  on->queue->add_lasting(on->file->sink(), on->file.get(), message_of(level::info, json_members(message, fields)), std::move(done));
+  on->queue->add_lasting(on->file->sink(), on->file.get(),
+                         message_of(level::info, on->console_json ? for_console : json_members(message, fields)), std::move(done));
 }
 
 }  // namespace crema::telemetry

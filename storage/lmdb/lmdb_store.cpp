@@ -197,7 +197,9 @@ class lmdb_transaction final : public transaction {
     append_check(t, key, value, written_);
     auto k = to_val(key);
     auto v = to_val(written_);
-    done(mdb_cursor_put(writer_of(t), &k, &v, 0), "write");
+    // Appended, the journal's pages are filled instead of split.
+    const int appended = t == table::journal ? mdb_cursor_put(writer_of(t), &k, &v, MDB_APPEND) : MDB_KEYEXIST;
+    done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer_of(t), &k, &v, 0) : appended, "write");
   }
   void erase(table t, std::string_view key) override {
     if (!is_key(key)) return;

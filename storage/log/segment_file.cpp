@@ -87,10 +87,15 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
   }
 }
 
+// Each piece reaches the device before the next is written: a commit's sync would wait behind all of them.
 void segment_file::write_zeros(std::uint64_t from, std::uint64_t to) {
   const std::string zeros(std::size_t{1} << 20U, '\0');
-  for (; from < to; from += std::min<std::uint64_t>(zeros.size(), to - from))
-    write(from, {std::string_view(zeros).substr(0, static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), to - from)))});
+  for (; from < to; from += zeros.size()) {
+    write(from, {std::string_view(zeros).substr(0, to - from)});
+    constexpr unsigned and_wait = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    if (from + zeros.size() < to && sync_file_range(file_, static_cast<off_t>(from), std::ssize(zeros), and_wait) != 0 && errno != ENOSYS)
+      refuse("write", errno);
+  }
 }
 
 void segment_file::sync() {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <unordered_map>
 
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/rows.hpp"
 
 namespace crema::storage {
 
@@ -40,18 +40,20 @@ class projection::overlay final {
 
   commit_item take() {
     commit_item item;
+    item.rows.reserve(rows_.size());
     for (auto& [key, e] : rows_) {
       const collection_ref where{true, key.first};
       item.rows.push_back({where, key.second, e.row ? encode_row({0, ++e.version}, e.row) : std::string()});
       const int delta = static_cast<int>(static_cast<bool>(e.row)) - static_cast<int>(e.was_there);
       if (delta != 0) item.row_delta.emplace_back(where, delta);
     }
-    for (auto& [key, present] : index_) (present ? item.index_put : item.index_erase).push_back(key);
+    while (!index_.empty()) {
+      auto changed = index_.extract(index_.begin());
+      (changed.mapped() ? item.index_put : item.index_erase).push_back(std::move(changed.key()));
+    }
     for (const auto& [view, n] : numbers_) item.meta.emplace_back(view_number_key(view), number_key(n));
     rows_.clear();
-    index_.clear();
     numbers_.clear();
-    ends_on_disk_.clear();
     return item;
   }
 
@@ -61,6 +63,12 @@ class projection::overlay final {
     std::uint64_t version = 0;
     bool was_there = false;
   };
+
+  struct last_row {
+    std::uint64_t id = 0;  // 0: there is none
+    value row;
+  };
+  static constexpr std::size_t remembered_max = 16384;  // some 6 MB; then all are forgotten
 
   entry& find(const view_declaration& view, std::uint64_t id) {
     const auto [at, fresh] = rows_.try_emplace({view.index, id});
@@ -97,12 +105,21 @@ class projection::overlay final {
     };
     const auto old_keys = keys_of(e.row);
     e.row = std::move(row);
-    const auto new_keys = keys_of(e.row);
-    std::vector<std::string> removed, fresh;
-    add_missing(old_keys, new_keys, removed);
-    add_missing(new_keys, old_keys, fresh);
-    for (auto& k : removed) index_[std::move(k)] = false;
-    for (auto& k : fresh) index_[std::move(k)] = true;
+    auto new_keys = keys_of(e.row);
+    for (const auto& k : old_keys) {
+      if (std::find(new_keys.begin(), new_keys.end(), k) != new_keys.end()) continue;
+      index_[k] = false;
+      if (const auto known = remembered(k); known != last_rows_.end() && known->second.id == id) last_rows_.erase(known);
+    }
+    for (auto& k : new_keys) {
+      if (const auto known = remembered(k); known != last_rows_.end() && known->second.id <= id) known->second = {id, e.row};
+      if (std::find(old_keys.begin(), old_keys.end(), k) == old_keys.end()) index_[std::move(k)] = true;
+    }
+  }
+
+  std::unordered_map<std::string, last_row>::iterator remembered(const std::string& index_key) {
+    if (std::find(asked_.begin(), asked_.end(), owner_of(index_key)) == asked_.end()) return last_rows_.end();
+    return last_rows_.find(index_key.substr(0, index_key.size() - sizeof(std::uint64_t)));
   }
 
   std::uint64_t next_id(const view_declaration& view) {
@@ -116,9 +133,19 @@ class projection::overlay final {
     const auto& finders = view.resource.finders;
     const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
     if (at == finders.end()) throw std::logic_error("view '" + view.name + "' has no finder '" + std::string(finder) + "'");
-    const auto prefix = index_prefix({true, view.index}, static_cast<std::size_t>(at - finders.begin()), arguments, at->up_to);
+    const index_owner owner{'v', view.index, static_cast<std::uint8_t>(at - finders.begin())};
+    auto prefix = index_prefix({true, view.index}, owner.finder, arguments, at->up_to);
+    if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second.row;
+
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
-    return key.empty() ? value{} : get(view, tail_number(key));
+    const auto found = key.empty() ? last_row{} : last_row{tail_number(key), get(view, tail_number(key))};
+    // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments.
+    if (arguments.size() == at->fields.size() && store_.may_have(table::index, prefix)) {
+      if (last_rows_.size() == remembered_max) last_rows_.clear();
+      if (std::find(asked_.begin(), asked_.end(), owner) == asked_.end()) asked_.push_back(owner);
+      last_rows_.emplace(std::move(prefix), found);
+    }
+    return found.row;
   }
 
   std::string last_in_overlay(const std::string& prefix) const {
@@ -135,15 +162,10 @@ class projection::overlay final {
     return changed == index_.end() || changed->second;
   }
 
-  // A step back may lead over many entries that are erased but not out of their places yet, so where it leads is kept: nobody else
-  // writes these views, and what they wrote themselves is on disk after the next take.
-  std::string last_on_disk(const std::string& prefix) {
-    const auto [end, fresh] = ends_on_disk_.try_emplace(prefix);
-    if (!fresh && (end->second.empty() || stands(end->second))) return end->second;
+  std::string last_on_disk(const std::string& prefix) const {
     if (!store_.may_have(table::index, prefix)) return {};
     const auto c = snapshot_->open(table::index);
     bool there = c->seek_before(after_prefix(prefix)) && c->key().substr(0, prefix.size()) == prefix;
-    if (fresh && there) end->second = c->key();
     while (there && !stands(std::string(c->key()))) there = c->prev() && c->key().substr(0, prefix.size()) == prefix;
     return there ? std::string(c->key()) : std::string();
   }
@@ -153,7 +175,8 @@ class projection::overlay final {
   std::unique_ptr<snapshot> snapshot_;
   std::map<std::pair<std::uint16_t, std::uint64_t>, entry> rows_;
   std::map<std::string, bool> index_;
-  std::map<std::string, std::string> ends_on_disk_;  // by prefix: the last key there, whatever was changed since; empty: none
+  std::unordered_map<std::string, last_row> last_rows_;  // what last() found, by index prefix: nobody else writes these views
+  std::vector<index_owner> asked_;                       // the finders of those
   std::map<std::uint16_t, std::uint64_t> numbers_;
   std::map<std::uint16_t, std::uint64_t> highest_;  // by view, for as long as this lives
 };

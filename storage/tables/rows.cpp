@@ -7,10 +7,16 @@
 
 namespace crema::storage {
 
-void add_missing(const std::vector<std::string>& from, const std::vector<std::string>& in, std::vector<std::string>& out) {
-  for (const auto& k : from)
-    if (std::find(in.begin(), in.end(), k) == in.end()) out.push_back(k);
+namespace {
+
+// Most steps change nothing that a row is found by.
+bool is_found_alike(const resource_declaration& r, const value& a, const value& b) {
+  const auto stays = [&](std::size_t at) { return r.row->fields[at].get(a.data()) == r.row->fields[at].get(b.data()); };
+  return std::all_of(r.finders.begin(), r.finders.end(),
+                     [&](const auto& f) { return std::all_of(f.fields.begin(), f.fields.end(), stays); });
 }
+
+}  // namespace
 
 void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version) {
   const auto& context = before.context;
@@ -24,11 +30,13 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
   if (!is_archived && before.archived) item.rows.push_back({archive, before.id, {}});
   if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
 
-  const auto old_keys = was_there ? index_keys(here, *context.resource, before.id, before.state) : std::vector<std::string>{};
-  const auto new_keys = is_archived ? std::vector<std::string>{} : index_keys(here, *context.resource, before.id, after);
-  add_missing(old_keys, new_keys, item.index_erase);
-  add_missing(new_keys, old_keys, item.index_put);
   if (before.version == 0 && !before.key.empty()) item.unique_put.emplace_back(unique_key(context.index, before.key), before.id);
+  if (was_there && !is_archived && is_found_alike(*context.resource, before.state, after)) return;
+  auto old_keys = was_there ? index_keys(here, *context.resource, before.id, before.state) : std::vector<std::string>{};
+  if (!is_archived)
+    for (auto& k : index_keys(here, *context.resource, before.id, after))
+      if (std::erase(old_keys, k) == 0) item.index_put.push_back(std::move(k));
+  std::move(old_keys.begin(), old_keys.end(), std::back_inserter(item.index_erase));
 }
 
 void derive_same_row(commit_item& item, const aggregate_before& before) {

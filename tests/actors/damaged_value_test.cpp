@@ -168,6 +168,8 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
   };
   n.run_until_idle();
   order_of("010");
+  n.crash();  // so that the projector does not remember the row
+  n.run_until_idle();
   spoilt->damage(table::views, storage::row_key({true, sale_pages}, 1));
   order_of("010");  // its page is made with a sale of a partner, which others confirm
   order_of("020");

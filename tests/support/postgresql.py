@@ -16,7 +16,8 @@ PROGRAMS = next(iter(sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), r
 class Database:
     """Its files are outside of pytest's directories: the server refuses to run as root, and its own user may not look into those."""
 
-    def __init__(self):
+    def __init__(self, settings=None):
+        self.settings = settings or {}
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="crema-postgresql-"))
         self.port, self.process = free_port(), None
         self.as_owner = []
@@ -33,6 +34,7 @@ class Database:
 
     def start(self):
         settings = [f"--port={self.port}", f"--unix_socket_directories={self.directory}", "--listen_addresses=127.0.0.1"]
+        settings += [f"--{name}={value}" for name, value in self.settings.items()]
         with open(self.directory / "server.log", "ab") as log:
             self.process = subprocess.Popen([*self.as_owner, PROGRAMS / "postgres", "-D", self.directory / "data", *settings], stdout=log, stderr=log)
         wait_until(lambda: subprocess.run([PROGRAMS / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(self.port)]).returncode == 0, 30, "the database's start")

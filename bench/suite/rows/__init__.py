@@ -1,12 +1,13 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import access, again, build, busy, cluster, connections, copy, curve, finder, get, growth, inflight, instances, pages, post, profile, scale, single, stored
+from suite.rows import access, again, build, busy, cluster, connections, copy, curve, finder, get, growth, inflight, instances, pages, post, profile, rival, scale, single, stored
 
 ROWS = {
     "post": post.measure,
     "again": again.measure,
     "busy": busy.measure,
     "single": single.measure,
+    "rival": rival.measure,
     "get": get.measure,
     "finder": finder.measure,
     "growth": growth.measure_growth,
