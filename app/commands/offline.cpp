@@ -44,6 +44,16 @@ storage::node_store_options to_restore(storage::node_store_options o) {
   return o;
 }
 
+// A country is never guessed: by a wrong one, numbers would be rewritten into others.
+text_formats formats_to_restore(const system_declaration& system, const config::values& v, const storage::store& from) {
+  auto as_set = config::formats_of(system, v.get_text("shop.country"));
+  if (as_set.country.empty() || v.origin("shop.country") != "default") return as_set;
+  if (const auto noted = storage::country_of(*from.read())) return config::formats_of(system, *noted);
+  std::cerr << "These data name no country, so each spelling of a phone number counts by itself. To make them one: --set shop.country=KR, "
+               "or yours.\n";
+  return {};
+}
+
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, bool yes) {
   options.state.must_exist = true;
@@ -106,8 +116,7 @@ int restore(const cli::restore_options& options) {
     storage::require_readable(shard, target);
     from.push_back(storage::open_node_store(shard, to_read(store_options_of(options.settings))));
   }
-  const auto noted = options.settings.origin("shop.country") == "default" ? storage::country_of(*from.front()->read()) : std::nullopt;
-  system.formats = config::formats_of(system, noted.value_or(options.settings.get_text("shop.country")));
+  system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.why_not_in_shards() : ""; !why.empty()) storage::refuse_format("--shards: " + why);
   const storage::data_source source(from);

@@ -188,9 +188,7 @@ command_or_problem bodied_command(const server_settings& settings, const text_fo
   if (chosen->command->find("id") == nullptr && row.find("id") == nullptr) ignored.emplace_back("id");
   auto made = from_json(*chosen->command, row, body, ignored);
   if (!made) return to_problem(made.why());
-  auto canonical = formats.canonical(std::move(made->first));
-  if (!canonical) return to_problem(canonical.why());
-  command.command = std::move(*canonical);
+  command.command = std::move(made->first);
   command.read_only = std::move(made->second);
   if (!command.id && !command.read_only.fields.empty()) {
     const auto name = std::string(row.fields[command.read_only.fields.front()].name);
@@ -198,6 +196,10 @@ command_or_problem bodied_command(const server_settings& settings, const text_fo
                    name + ": this field is read-only, and a new resource gets it here; leave it out, or send null.", name};
   }
   if (auto p = take_idempotency_key(r, body, command)) return std::move(*p);
+  // Behind the key, whose fingerprint must not change with a setting or a version.
+  auto canonical = formats.canonical(std::move(command.command));
+  if (!canonical) return to_problem(canonical.why());
+  command.command = std::move(*canonical);
   return command;
 }
 

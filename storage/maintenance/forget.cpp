@@ -105,7 +105,7 @@ bool eraser::look(const value& v) {
   if (!v) return false;
   for (const auto& f : v.type().fields)
     if (const auto* const p = named_in(f, f.get(v.data()))) {
-      persons_[static_cast<std::size_t>(p - persons_.data())].found = true;
+      for (auto& same : persons_) same.found = same.found || same.text == p->text;  // one may be named in several spellings
       names_one = true;
     }
   return names_one;

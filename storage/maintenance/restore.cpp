@@ -227,6 +227,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   for (int look = 1; look <= moved.looks(); ++look) {
     walk(from, system, resolved, progress, "records looked at", [&](const auto& record, std::string_view, shard_id shard) {
       spellings.respell(*record);
+      if (forgets != nullptr) forgets->erase(*record);  // a pseudonym has another lane
       moved.look(*record, shard);
     });
     moved.end_look();

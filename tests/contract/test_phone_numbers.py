@@ -1,8 +1,11 @@
 """One person is one customer, however she writes her number: also in data from before."""
 
+import pathlib
+import tarfile
+
 import pytest
 
-from crema import all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
+from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
 from people import People
 
 SPELLINGS = ["010-1234-5678", "01012345678", "010 1234 5678", "+82 10-1234-5678"]
@@ -34,8 +37,8 @@ def test_all_spellings_are_stored_and_found_as_one(node):
 def before(make_node):
     """A stopped node that stored each number as it came. Order 3 is canceled, and the cancel of order 4 is still under way."""
     node = make_node({"shop.country": ""})
-    for spelling in [*SPELLINGS, SPELLINGS[0], OTHERS, "abc"]:
-        place(node, spelling)
+    for n, spelling in enumerate([*SPELLINGS, SPELLINGS[0], OTHERS, "abc"]):
+        place(node, spelling, {"Idempotency-Key": f"order {n + 1}"})
     assert set_status(node, "/orders/3", "OrderCanceled").ok
     wait_until(lambda: (SPELLINGS[2], 0) in sums(node), what="the cancel")
     node.context("sale").stop()
@@ -82,8 +85,10 @@ def test_she_is_forgotten_in_every_spelling(before, make_node):
     assert before.start().post("/orders", json={**order_body(HERS), "email": "her@example.com"}).ok
     nothing_under_way(before)
     before.stop()
+    for attempt in range(2):  # her pseudonym is random, and decides in which lane her cancels lie
+        restore(before.data, before.directory / f"shards{attempt}", "--shards", 3, "--forget", f"phoneNumber={HERS}")
     node = make_node(started=False)
-    restore(before.data, node.data, "--forget", "phoneNumber=010.1234.5678")
+    restore(before.data, node.data, "--forget", "phoneNumber=010.1234.5678", "--forget", f"phoneNumber={HERS}")
     assert [(phone[:9], amount) for phone, amount in sums(node.start())] == [(OTHERS[:9], 1000), ("abc", 1000), ("forgotten", 4000)]
     node.stop()
     stored = (node.data / "data.mdb").read_bytes()
@@ -95,3 +100,25 @@ def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path)
     place(node, "(201) 555-0123")
     node.stop()
     assert "rewritten" not in restore(node.data, tmp_path / "new")
+
+
+def test_a_restore_guesses_no_country(tmp_path):
+    with tarfile.open(pathlib.Path(__file__).parent / "released" / "0.1-cafeteria.tar.gz") as files:
+        files.extractall(tmp_path)
+    said = run("restore", tmp_path / "data", "--data", tmp_path / "new")
+    assert said.returncode == 0 and "name no country" in said.stderr
+
+
+def test_a_request_from_before_is_known_again(before):
+    assert place(before.start(), SPELLINGS[0], {"Idempotency-Key": "order 1"}) == 1
+
+
+def test_a_chain_that_was_undone_stays_undone_in_a_merged_sale(make_node):
+    old = make_node({"shop.country": "", "runtime.outboxMax": 100})
+    old.context("drink").stop()  # once its outbox is full, a payment is refused behind its sale
+    taken = sum(old.post("/orders", json=order_body(SPELLINGS[n % 2])).ok for n in range(104))
+    wait_until(lambda: any(event["eventType"] == "SaleUncounted" for event in all_events(old)), what="the undo")
+    old.stop()
+    node = make_node(started=False)
+    restore(old.data, node.data, "--set", "shop.country=KR")
+    assert sums(node.start()) == [(HERS, 1000 * taken)]

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <map>
+#include <random>
 #include <vector>
 
 #include "storage/tables/queries.hpp"
@@ -169,7 +171,7 @@ class counting_store final : public store {
 
 }  // namespace
 
-TEST_CASE("projection: given many rows for one customer, then their index on disk is looked through once between two writes") {
+TEST_CASE("projection: given many rows for one customer, then their index on disk is looked through once") {
   auto disk = std::make_unique<counting_store>();
   const auto& looks = disk->index_cursors;
   bench b{std::move(disk)};
@@ -180,9 +182,36 @@ TEST_CASE("projection: given many rows for one customer, then their index on dis
       wanted.push_back(static_cast<std::int64_t>(wanted.size()) + 1);
     }
     CHECK(b.write());
-    CHECK(looks == static_cast<std::size_t>(round));
+    CHECK(looks == 1);
   }
   CHECK(b.totals() == wanted);
+}
+
+TEST_CASE("projection: given rows that change, move and go at random, then the last row is always the one that a map has") {
+  std::mt19937 random(1);
+  std::map<std::uint64_t, line> model;
+  std::int64_t step = 0;
+  auto system = make_system();
+  system.views[lines].projections.front().apply = [&](row_store& store, const void*, const event_meta&) {
+    rows<line> all(store);
+    const auto any_cup = [&] { return static_cast<std::int64_t>(random() % 3); };
+    if (const auto id = 1 + random() % 8; random() % 3 == 0) {
+      all.erase(id);
+      model.erase(id);
+    } else {
+      all.put(id, model[id] = {any_cup(), ++step});
+    }
+    const auto asked = any_cup();
+    const auto wanted = std::find_if(model.rbegin(), model.rend(), [&](const auto& r) { return r.second.cup_id == asked; });
+    REQUIRE(all.last("findByCupId", {asked}).value_or(line{}).total == (wanted == model.rend() ? 0 : wanted->second.total));
+  };
+  bench b;
+  b.views = std::make_unique<projection>(system, desk, *b.disk, b.types);
+  for (std::uint64_t id = 1; id <= 500; ++id) {
+    b.apply(hand::step(cups, id, {made("010", 1)}));
+    if (random() % 4 == 0) b.write();
+  }
+  CHECK(step > 200);
 }
 
 TEST_CASE("projection: given a row that is found by the same as before, then its index entry is not written again") {
