@@ -61,5 +61,11 @@ class Sample:
         assert answer.ok or answer.status_code == 404, answer.text
         return answer.ok
 
+    def without_menu(self):
+        """So that any order is taken, and any product is new."""
+        if "products" in self.collections:
+            assert self.node.delete("/products/1").ok
+        return self
+
     def rows(self, collection):
         return self.node.get(f"/{collection}").json()["_embedded"][collection]

@@ -29,8 +29,9 @@ def test_ketting_changes_what_it_has_read(sample):
     run_node("write_back.cjs", node.base + "/", json.dumps(changes))
 
 
-def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample):
+def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample, make_sample):
     """As Spring's EntityModel and the generated front ends of the original services send it."""
+    sample = make_sample(sample.node.system).without_menu()
     for path, schema in commands(sample):
         nulls = {name: None for name, property in schema["properties"].items() if property.get("readOnly")}
         answer = sample.node.post(path, json={**nulls, **schema["examples"][0], "_links": {}})
