@@ -3,11 +3,12 @@
 #include "behaviors/core/json.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <array>
 #include <chrono>
 #include <cstdlib>
 
 #include "behaviors/core/text.hpp"
+#include "behaviors/core/text_appender.hpp"
 
 namespace crema {
 
@@ -34,12 +35,11 @@ broken_down break_down(timestamp t) {
 }
 
 // Appends `v` with leading zeros.
-void put_digits(std::string& out, unsigned v, unsigned width) {
-  for (unsigned unit = width == 4 ? 1000 : width == 3 ? 100 : 10; unit > 0; unit /= 10)
-    out.push_back(static_cast<char>('0' + v / unit % 10));
+[[gnu::always_inline]] inline void put_digits(text_appender& out, unsigned v, unsigned width) {
+  for (char* const first = out.extend(width); width > 0; v /= 10) first[--width] = static_cast<char>('0' + v % 10);
 }
 
-void put_iso(std::string& out, timestamp t, time_form form) {
+void put_iso(text_appender& out, timestamp t, time_form form) {
   const auto b = break_down(t);
   put_digits(out, b.year, 4);
   out.push_back('-');
@@ -57,7 +57,7 @@ void put_iso(std::string& out, timestamp t, time_form form) {
   out.append(form == time_form::rfc3339 ? "Z" : "+0000");
 }
 
-void put_date(std::string& out, std::int64_t yyyymmdd) {
+void put_date(text_appender& out, std::int64_t yyyymmdd) {
   if (yyyymmdd <= 0 || yyyymmdd > 99991231) {
     out.append("null");
     return;
@@ -72,36 +72,6 @@ void put_date(std::string& out, std::int64_t yyyymmdd) {
   out.push_back('"');
 }
 
-void put_integer(std::string& out, std::int64_t v) {
-  char text[24];
-  const auto end = std::to_chars(std::begin(text), std::end(text), v).ptr;
-  out.append(text, end);
-}
-
-void put_scalar(std::string& out, const field_spec& f, const scalar& s, time_form times) {
-  if (const auto* i = std::get_if<std::int64_t>(&s)) {
-    if (f.kind == field_kind::integer) return put_integer(out, *i);
-    if (f.kind == field_kind::date) return put_date(out, *i);
-    if (f.kind == field_kind::time) {
-      out.push_back('"');
-      put_iso(out, timestamp{*i}, times);
-      out.push_back('"');
-      return;
-    }
-    const auto at = static_cast<std::size_t>(*i);
-    if (at < f.literals.size()) return append_json_text(out, f.literals[at]);
-    out.append("null");
-  } else if (const auto* t = std::get_if<std::string_view>(&s)) {
-    append_json_text(out, *t);
-  } else if (const auto* b = std::get_if<bool>(&s)) {
-    out.append(*b ? "true" : "false");
-  } else if (const auto* d = std::get_if<decimal>(&s)) {
-    append_text(out, *d);
-  } else {
-    out.append("null");
-  }
-}
-
 void put_escaped(std::string& out, char c) {
   switch (c) {
     case '"': out.append("\\\""); return;
@@ -112,6 +82,48 @@ void put_escaped(std::string& out, char c) {
     case '\r': out.append("\\r"); return;
     case '\t': out.append("\\t"); return;
     default: out.append("\\u00"); append_hex(out, {&c, 1});
+  }
+}
+
+constexpr auto needs_escape = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = 0; c < table.size(); ++c) table[c] = c < 0x20 || c == '"' || c == '\\';
+  return table;
+}();
+
+void put_text(text_appender& out, std::string_view text) {
+  out.push_back('"');
+  for (;;) {
+    const auto special = std::find_if(text.begin(), text.end(), [](unsigned char c) { return needs_escape[c]; });
+    out.append({text.begin(), special});
+    if (special == text.end()) break;
+    put_escaped(out.flush(), *special);
+    text = {special + 1, text.end()};
+  }
+  out.push_back('"');
+}
+
+void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_form times) {
+  if (const auto* i = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::integer) return (void)out.append_number(*i);
+    if (f.kind == field_kind::date) return put_date(out, *i);
+    if (f.kind == field_kind::time) {
+      out.push_back('"');
+      put_iso(out, timestamp{*i}, times);
+      out.push_back('"');
+      return;
+    }
+    const auto at = static_cast<std::size_t>(*i);
+    if (at < f.literals.size()) return put_text(out, f.literals[at]);
+    out.append("null");
+  } else if (const auto* t = std::get_if<std::string_view>(&s)) {
+    put_text(out, *t);
+  } else if (const auto* b = std::get_if<bool>(&s)) {
+    out.append(*b ? "true" : "false");
+  } else if (const auto* d = std::get_if<decimal>(&s)) {
+    append_text(out.flush(), *d);
+  } else {
+    out.append("null");
   }
 }
 
@@ -158,31 +170,38 @@ std::string to_text(const field_spec& f, const void* object, time_form times) {
   const auto s = f.get(object);
   if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
   std::string json;
-  put_scalar(json, f, s, times);
+  text_appender out(json);
+  put_scalar(out, f, s, times);
+  out.flush();
   if (json == "null") return {};
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
 }
 
 std::string to_iso_text(timestamp t, time_form form) {
   std::string text;
-  text.reserve(28);
-  put_iso(text, t, form);
+  text_appender out(text);
+  put_iso(out, t, form);
+  out.flush();
   return text;
 }
 
 std::string to_compact_text(timestamp t) {
   const auto b = break_down(t);
   std::string text;
-  put_digits(text, b.year, 4);
-  for (const auto part : {b.month, b.day, b.hour, b.minute, b.second}) put_digits(text, part, 2);
+  text_appender out(text);
+  put_digits(out, b.year, 4);
+  for (const auto part : {b.month, b.day, b.hour, b.minute, b.second}) put_digits(out, part, 2);
+  out.flush();
   return text;
 }
 
 std::string to_month_text(timestamp t) {
   const auto b = break_down(t);
   std::string text;
-  put_digits(text, b.year, 4);
-  put_digits(text, b.month, 2);
+  text_appender out(text);
+  put_digits(out, b.year, 4);
+  put_digits(out, b.month, 2);
+  out.flush();
   return text;
 }
 
@@ -208,29 +227,23 @@ bool parse_iso_text(std::string_view text, timestamp& out) {
 }
 
 void append_json_text(std::string& out, std::string_view text) {
-  out.push_back('"');
-  std::size_t clean = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\') continue;
-    out.append(text, clean, i - clean);
-    put_escaped(out, text[i]);
-    clean = i + 1;
-  }
-  out.append(text, clean, text.size() - clean);
-  out.push_back('"');
+  text_appender pieces(out);
+  put_text(pieces, text);
+  pieces.flush();
 }
 
 void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times) {
+  text_appender pieces(out);
   bool first = true;
   for (const auto& f : type.fields) {
     if (f.hidden) continue;
-    if (!first) out.push_back(',');
+    if (!first) pieces.push_back(',');
     first = false;
-    append_json_text(out, f.name);
-    out.push_back(':');
-    put_scalar(out, f, f.get(object), times);
+    put_text(pieces, f.name);
+    pieces.push_back(':');
+    put_scalar(pieces, f, f.get(object), times);
   }
+  pieces.flush();
 }
 
 }  // namespace crema

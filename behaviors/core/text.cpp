@@ -22,8 +22,10 @@ unsigned following(unsigned char lead, unsigned char second) noexcept {
 
 bool is_kept(char32_t c, std::string_view kept) noexcept { return c < 0x80 && kept.find(static_cast<char>(c)) != std::string_view::npos; }
 
+constexpr std::string_view hex_digits = "0123456789abcdef";
+
 void put_hex(std::string& out, char32_t v, unsigned digits) {
-  for (; digits > 0; --digits) out.push_back("0123456789abcdef"[v >> (4U * (digits - 1)) & 15U]);
+  for (; digits > 0; --digits) out.push_back(hex_digits[v >> (4U * (digits - 1)) & 15U]);
 }
 
 }  // namespace
@@ -60,7 +62,13 @@ std::string_view trimmed(std::string_view text) noexcept {
 }
 
 void append_hex(std::string& out, std::string_view bytes) {
-  for (const char c : bytes) put_hex(out, static_cast<unsigned char>(c), 2);
+  const auto before = out.size();
+  out.resize(before + 2 * bytes.size());
+  char* at = out.data() + before;
+  for (const char c : bytes) {
+    *at++ = hex_digits[static_cast<unsigned char>(c) >> 4U];
+    *at++ = hex_digits[static_cast<unsigned char>(c) & 15U];
+  }
 }
 
 std::string to_hex(std::string_view bytes) {

@@ -389,4 +389,12 @@ TEST_CASE("trace context: what is not a traceparent is none") {
   }
 }
 
+TEST_CASE("json: a text of any length is written whole, on both sides of an escape") {
+  for (std::string text; text.size() < 1100; text.push_back(static_cast<char>('a' + text.size() % 23))) {
+    std::string out = "[";
+    append_json_text(out, text + "\n" + text);
+    REQUIRE(out == "[\"" + text + "\\n" + text + "\"");
+  }
+}
+
 }  // namespace crema::json_test
