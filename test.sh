@@ -3,7 +3,7 @@
 # drills, the simulation, and the pages' main flows. Ends with ctest's summary; exit code 0 only if every test passed.
 #   ./test.sh [ctest arguments]           ./test.sh -R storage
 #   ./test.sh --all                       then also the rest: long simulations, sanitizers, fuzzers, every page, foreign tools, containers, packages,
-#                                         Kubernetes, PostgreSQL, and the code that the pages of the documentation have
+#                                         Kubernetes, PostgreSQL, all of Kafka's clients, and the code that the pages of the documentation have
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -14,7 +14,7 @@ all=
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
 # What only --all runs, by the names of the tests.
-rest='^(simulation: (1000|900|100 seeds of large)|web$|tools:|containers$|packages$|kubernetes$|postgresql$|crash$|bench$|readme|tutorial)'
+rest='^(simulation: (1000|900|100 seeds of large)|web$|tools:|containers$|packages$|kubernetes$|postgresql$|kafka$|crash$|bench$|readme|tutorial)'
 
 say "Everyday tests: some 20 minutes on two processors, half of them for building.${all:+ Then the rest, which takes longer.}"
 "$source_dir/tools/install-deps.sh" test
@@ -35,7 +35,7 @@ fi
 asan_tests=(storage http:server outbound cluster:links)
 tsan_tests=(actors:threads http:server cluster:links)
 
-say "The rest: some 25 minutes on two processors"
+say "The rest: some 35 minutes on two processors"
 "$source_dir/tools/build.sh" release
 
 # One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.

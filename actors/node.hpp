@@ -102,7 +102,7 @@ class node final : public front_door {
   nlohmann::json dead_letters() const;
   nlohmann::json faults() const;
 
-  /// For tests that step by hand.
+  /// For stored_feed, and for tests that step by hand.
   struct parts;
   parts& inside() noexcept { return *parts_; }
 

@@ -11,6 +11,7 @@
 #include "app/commands/offline.hpp"
 #include "app/commands/served_systems.hpp"
 #include "app/commands/serving.hpp"
+#include "app/kafka/listener.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "base/process/process.hpp"
 #include "base/process/random.hpp"
@@ -72,7 +73,7 @@ http::server_settings door_settings_of(const config::values& v, const config::no
 // Beside connections: the store, logs, sockets to receivers and collectors, and what the libraries have open for themselves.
 void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t allowed) {
   constexpr std::uint64_t others = 64;
-  const auto wanted = s.http.connections_max + others;
+  const auto wanted = s.http.connections_max + (s.kafka.listen.empty() ? 0 : s.kafka.connections_max) + others;
   if (allowed >= wanted) return;
   telemetry::log(telemetry::level::warn,
                  "fewer descriptors than http.connectionsMax needs: connections beyond wait to be accepted; raise the limit (ulimit -n, "
@@ -100,16 +101,21 @@ void serve_until_signal(const cli::serve_options& options, const process::signal
     telemetry::log(telemetry::level::warn, "security.insecure: whoever reaches the port may do everything; something in front must check");
   const auto keys = issuer_keys_of(settings);
   const auto issuer = issuer_connection_of(settings);
-  http::server server(door_settings_of(options.settings, settings, keys.get()), systems.mounted(), metrics,
+  feed::event_feed topics(settings.feed, systems.feed_sources(), metrics, [&time] { return time.steady_ms(); });
+  http::server server(door_settings_of(options.settings, settings, keys.get()), systems.mounted(topics), metrics,
                       issuer ? issuer->link() : http::issuer_link());
   const auto refreshes = keys ? keys->keep_fresh(settings.http.tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
   const auto exporter = exporter_of(settings, shared, systems);  // after the server, whose routes its spans name
+  const auto for_kafka =
+      settings.kafka.listen.empty() ? nullptr : std::make_unique<kafka::listener>(settings.kafka, topics, server, metrics);
   systems.start();
   auto figures = commands::sample_metrics(systems, shared);
 
   if (commands::open_door(server, systems, signals)) {
+    if (for_kafka) for_kafka->start();
     const auto status = what_is_served(settings, options.system, server.port());
     std::cout << "crema " CREMA_VERSION " " << status << std::endl;
+    if (for_kafka) std::cout << "Kafka's clients read its events at " << topics.kafka_address() << std::endl;
     commands::serve_until_told_to_end(options, signals, server, systems, shared.client.get(), status);
     telemetry::log(telemetry::level::info, "told to stop: not ready any more");
     commands::let_probes_notice(std::chrono::milliseconds(settings.http.drain_delay_ms), signals, server);
@@ -117,7 +123,10 @@ void serve_until_signal(const cli::serve_options& options, const process::signal
 
   telemetry::log(telemetry::level::info, "stopping: no new connections, requests in flight finish");
   systems.cancel_backups();
+  if (for_kafka) for_kafka->stop();
+  topics.end_waits();
   commands::drain(server);
+  topics.stop();
   figures = {};
   systems.stop();
   if (exporter) exporter->stop();

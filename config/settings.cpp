@@ -359,6 +359,59 @@ void bind_http(const binder& bind, http::server_settings& s) {
                                .kept_secret());
 }
 
+void bind_feed(const binder& bind, feed::feed_settings& s) {
+  bind(s.linger_ms, integer("feed.lingerMs", 0, 1000,
+                            "Waiting readers of topics get new events no more often than this, so that they get larger batches under load.")
+                        .in("ms"));
+  bind(s.wait_ms_max,
+       integer("feed.waitMsMax", 100, minute_ms, "How long a reader of a topic may wait for events in one request.").in("ms"));
+  bind(s.batch_bytes_max,
+       integer("feed.batchBytesMax", kib, 4 * mib, "An answer to a reader of topics ends with the event that reaches this size.")
+           .in("bytes"));
+  bind(s.acknowledge_ms, integer("feed.acknowledgeMs", 100, 24 * hour_ms,
+                                 "A batch of GET /events?group= that is not acknowledged within this time is given out again.")
+                             .in("ms"));
+  bind(s.groups_max, integer("feed.groupsMax", 1, 100000, "Consumer groups. Above it, a new one is refused (409, POLICY_VIOLATION)."));
+  bind(s.aliases, list("kafka.aliases",
+                       "More names for topics: orders=cafeteria.order. With /1, /2, /4 or /16 behind it, the alias has so many partitions "
+                       "in each shard instead of 8.")
+                      .shaped("NAME=TOPIC", is_assignment));
+  bind(s.members_max, integer("kafka.membersMax", 1, 1000, "Members of one group. Above it: GROUP_MAX_SIZE_REACHED."));
+  bind(s.member_bytes_max,
+       integer("kafka.memberBytesMax", kib, mib, "A member's names and subscriptions together. Above it: POLICY_VIOLATION.").in("bytes"));
+  bind(s.commit_metadata_bytes_max, integer("kafka.offsetMetadataBytesMax", 0, 16 * kib,
+                                            "The text that a client commits with an offset. Above it: OFFSET_METADATA_TOO_LARGE.")
+                                        .in("bytes"));
+  bind(s.join_delay_ms,
+       integer("kafka.joinDelayMs", 0, minute_ms, "How long the first member of a group waits for others before it gets partitions.")
+           .in("ms"));
+  bind(s.session_ms_min,
+       integer("kafka.sessionMsMin", 100, 24 * hour_ms, "The shortest session.timeout.ms that a member may ask for.").in("ms"));
+  bind(s.session_ms_max,
+       integer("kafka.sessionMsMax", 100, 24 * hour_ms,
+               "The longest session.timeout.ms that a member may ask for, and the longest that a rebalance waits for one.")
+           .in("ms"));
+  bind.require_ordered("kafka.sessionMsMin", "kafka.sessionMsMax");
+}
+
+void bind_kafka(const binder& bind, kafka::listener_settings& s) {
+  const auto is_address = [](std::string_view given) { return given.empty() || is_host_and_port(given); };
+  bind(s.listen, text("kafka.listen",
+                      "Where Kafka's clients read the events: 127.0.0.1:9092. TLS, tokens and API keys are those of HTTP. Empty: nowhere.")
+                     .shaped("HOST:PORT", is_address));
+  bind(s.advertise,
+       text("kafka.advertise", "What clients are told instead, where they reach this node by another address. Empty: kafka.listen.")
+           .shaped("HOST:PORT", is_address));
+  bind.choice(s.compressed_by, "kafka.compression",
+              {{"none", kafka::compression::none}, {"gzip", kafka::compression::gzip}, {"zstd", kafka::compression::zstd}},
+              "How events are compressed for Kafka's clients. All of them read gzip; some need a library for zstd.");
+  bind(s.connections_max,
+       integer("kafka.connectionsMax", 1, 100000, "Connections open at the same time. Above it, new ones are closed at once."));
+  bind(s.request_bytes_max, integer("kafka.requestBytesMax", kib, 16 * mib, "A longer request ends its connection.").in("bytes"));
+  bind(s.request_entries_max, integer("kafka.requestEntriesMax", 16, 100000,
+                                      "A request that lists more topics, partitions, groups and members together ends its connection."));
+}
+
 void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.node, text("cluster.node", "This node's name among those that serve the same system together: n1. Empty: it stands alone.")
                    .shaped("letters, digits and dashes", is_plain_name));
@@ -484,6 +537,8 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_faults(bind, n);
   bind_http(bind, n.http);
   bind_cluster(bind, n.cluster);
+  bind_feed(bind, n.feed);
+  bind_kafka(bind, n.kafka);
 }
 
 void bind_system(const binder& bind, const system_declaration& system, const std::string& scope, actors::runtime_settings& s) {
@@ -555,15 +610,22 @@ registry runtime_settings() {
       return "security.clientId is set, but neither security.keysUrl nor security.keysFile: the issuer's tokens cannot be checked";
     return std::nullopt;
   });
+  for (const std::string setting : {"http.listen", "kafka.listen"})
+    r.require([setting](const values& v) -> std::optional<std::string> {
+      const auto& listen = v.get_text(setting);
+      if (listen.empty() || is_loopback(listen) || v.get_bool("security.insecure")) return std::nullopt;
+      const bool has_keys = !v.get_text("security.keysUrl").empty() || !v.get_text("security.machinesFile").empty();
+      for (const auto* const missing : {"security.keysFile", "http.certificateFile"})
+        if (v.get_text(missing).empty() && !(has_keys && missing == std::string_view("security.keysFile")))
+          return setting + " is " + listen + ", which others reach, and " + missing +
+                 " is not set: give both (docs/access.md), or say security.insecure=true where something in front takes care of that";
+      return std::nullopt;
+    });
   r.require([](const values& v) -> std::optional<std::string> {
-    const auto& listen = v.get_text("http.listen");
-    if (is_loopback(listen) || v.get_bool("security.insecure")) return std::nullopt;
-    const bool has_keys = !v.get_text("security.keysUrl").empty() || !v.get_text("security.machinesFile").empty();
-    for (const auto* const missing : {"security.keysFile", "http.certificateFile"})
-      if (v.get_text(missing).empty() && !(has_keys && missing == std::string_view("security.keysFile")))
-        return "http.listen is " + listen + ", which others reach, and " + missing +
-               " is not set: give both (docs/access.md), or say security.insecure=true where something in front takes care of that";
-    return std::nullopt;
+    const std::string setting = v.get_text("kafka.advertise").empty() ? "kafka.listen" : "kafka.advertise";
+    const auto& told = v.get_text(setting);
+    if (!told.starts_with("0.0.0.0:") && !told.starts_with("[::]:")) return std::nullopt;
+    return setting + " is " + told + ", to which no client can connect: set kafka.advertise to the HOST:PORT by which they reach this node";
   });
   r.require([](const values& v) -> std::optional<std::string> {
     if (!has_password(v.get_text("postgresql.url"))) return std::nullopt;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/settings.hpp"
+#include "app/kafka/settings.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "app/outbound/postgresql/settings.hpp"
 #include "app/outbound/smtp.hpp"
@@ -16,6 +17,7 @@
 #include "behaviors/core/declaration.hpp"
 #include "cluster/settings.hpp"
 #include "config/binder.hpp"
+#include "http/feed/settings.hpp"
 #include "http/settings.hpp"
 #include "storage/node_store.hpp"
 
@@ -38,6 +40,8 @@ struct node_settings {
   telemetry::log_settings log;
   http::server_settings http;
   cluster::node_settings cluster;
+  feed::feed_settings feed;
+  kafka::listener_settings kafka;
 };
 
 /// What all systems of a process have in common.

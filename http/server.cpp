@@ -28,15 +28,6 @@ void check(const server_settings& s) {
     throw std::invalid_argument("http.pageSizeDefault must be from 1 to http.pageSizeMax");
 }
 
-// "[::1]:8080" without the brackets, and localhost as its address.
-std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen) {
-  const auto colon = listen.rfind(':');
-  auto host = listen.substr(0, colon);
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  if (host == "localhost") host = "127.0.0.1";
-  return {host, static_cast<std::uint16_t>(std::stoi(listen.substr(colon + 1)))};
-}
-
 std::uint64_t random_seed() {
   std::random_device device;
   return (std::uint64_t{device()} << 32) | device();
@@ -51,6 +42,14 @@ tcp protocol_of(int socket) {
 }
 
 }  // namespace
+
+std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen) {
+  const auto colon = listen.rfind(':');
+  auto host = listen.substr(0, colon);
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  if (host == "localhost") host = "127.0.0.1";
+  return {host, static_cast<std::uint16_t>(std::stoi(listen.substr(colon + 1)))};
+}
 
 timestamp wall_clock() noexcept {
   using namespace std::chrono;

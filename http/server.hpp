@@ -54,6 +54,9 @@ class server {
   /// Ends what is left and joins the threads. Not from an io thread. Safe to call twice.
   void stop();
 
+  /// For another listener that lets in the same people, with the same certificate.
+  const class engine& shared() const noexcept { return *engine_; }
+
  private:
   std::shared_ptr<class engine> engine_;
 };

@@ -40,7 +40,7 @@ LIBRARIES = {
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/otlp_exporter.hpp", "app/outbound/postgresql/settings.hpp", "app/outbound/smtp.hpp", "app/outbound/webhook.hpp", "storage/node_store.hpp",
-            "base/telemetry/log.hpp", "base/telemetry/trace.hpp")
+            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "app/kafka/settings.hpp", "http/feed/settings.hpp")
 STORES = ("storage/lmdb/", "storage/memory/", "storage/faulty/faulty_store")
 
 
@@ -60,6 +60,8 @@ RULES = {
     "storage": Rule(["behaviors/core", "base/process", "storage"], ["xxHash", "Zstandard"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
     "base/process": Rule(["base/process"], ["libsystemd"]),
     "http/identity": Rule(["behaviors/core", "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
+    "http/feed": Rule(["behaviors/core", "base/process", "base/telemetry", "http/feed"], ["nlohmann/json"]),
+    "app/kafka": Rule(["behaviors/core", "base/process", "base/telemetry", "http", "app/kafka"], ["nlohmann/json"], only={"Boost": lambda path: path == "app/kafka/listener.cpp"}),
     "base/tls": Rule(["base/process", "storage", "base/tls"], ["Boost", "OpenSSL"]),
     "base/telemetry": Rule(["behaviors/core", "base/telemetry"],
                       only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
@@ -82,7 +84,7 @@ FREE = ("tests", "bench")
 # not named stands above them all.
 ROOMS = {
     "actors": ["settings", "runtime", "messaging", "entity", "background", "supervision"],
-    "http": ["identity", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
+    "http": ["identity", "feed", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 
 

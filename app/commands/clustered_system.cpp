@@ -49,6 +49,11 @@ clustered_system::clustered_system(parts p)
     : parts_(std::move(p)),
       host_(host_parts_of()),
       queries_(*parts_.node.system, host_.state(), parts_.runtime.sort_rows_max),
+      feed_(*parts_.node.system, host_.state(),
+            [this] {
+              const std::lock_guard lock(leading_mutex_);
+              return actors::stored_feed::leader{leading_.lock(), leads_begun_};
+            }),
       copies_(host_.state()),
       door_(door_parts_of()) {}
 
@@ -98,6 +103,7 @@ cluster::running_actors clustered_system::start_actors(storage::store& on, std::
   {
     const std::lock_guard lock(leading_mutex_);
     leading_ = node;
+    ++leads_begun_;
   }
   return {node, [node] { node->stop(); }};
 }

@@ -8,6 +8,7 @@
 
 #include "actors/backups.hpp"
 #include "actors/node.hpp"
+#include "actors/stored_feed.hpp"
 #include "actors/stored_queries.hpp"
 #include "cluster/door/clustered_door.hpp"
 #include "cluster/host/shard_host.hpp"
@@ -38,6 +39,7 @@ class clustered_system {
   explicit clustered_system(parts p);
 
   front_door& door() noexcept { return door_; }
+  feed_source& feed() noexcept { return feed_; }
   void start() { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics); }
   void stop() {
     copies_.end();
@@ -79,8 +81,10 @@ class clustered_system {
   const parts parts_;
   mutable std::mutex leading_mutex_;
   std::weak_ptr<actors::node> leading_;  // while this node leads
+  std::uint64_t leads_begun_ = 0;
   cluster::shard_host host_;
   const actors::stored_queries queries_;
+  actors::stored_feed feed_;
   actors::backups copies_;
   cluster::clustered_door door_;
 };

@@ -159,6 +159,13 @@ clustered_system::parts served_system::member_parts(const shared_parts& shared, 
           [this](shard_place in) { return make_copy(in); }};
 }
 
+std::vector<feed_source*> served_system::feeds() {
+  if (!node) return member ? std::vector{&member->feed()} : of_shards->feeds();
+  const actors::stored_feed::leader always{{std::shared_ptr<void>(), node.get()}, 1};
+  if (!node_feed) node_feed.emplace(system, *store, [always] { return always; });
+  return {&*node_feed};
+}
+
 std::shared_ptr<view_copy> served_system::make_copy(shard_place in) const {
   return settings.postgresql.url.empty() ? nullptr : std::make_shared<outbound::postgresql_copy>(system, settings.postgresql, in);
 }

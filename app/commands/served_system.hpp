@@ -41,6 +41,8 @@ struct served_system {
   telemetry::history history;
 
   front_door& door() const noexcept { return node ? static_cast<front_door&>(*node) : member ? member->door() : of_shards->door(); }
+  /// Its shards, for the event feed.
+  std::vector<feed_source*> feeds();
   void start() { node ? node->start() : member ? member->start() : of_shards->start(); }
   void stop() { node ? node->stop() : member ? member->stop() : of_shards->stop(); }
   void cancel_backups() { node ? node->cancel_backups() : member ? member->cancel_backups() : of_shards->cancel_backups(); }
@@ -53,6 +55,7 @@ struct served_system {
   std::unique_ptr<actors::node> node;  // one of these
   std::unique_ptr<clustered_system> member;
   std::unique_ptr<sharded_system> of_shards;
+  std::optional<actors::stored_feed> node_feed;
   bool has_shards() const noexcept { return in_cluster() && settings.cluster.shards > 1; }
   bool in_cluster() const noexcept { return !settings.cluster.node.empty(); }
   clustered_system::parts member_parts(const shared_parts& shared, const std::string& scope, bool must_exist);

@@ -39,9 +39,15 @@ served_systems::served_systems(const std::string& system, const config::values& 
   }
 }
 
-std::vector<http::mounted> served_systems::mounted() {
+std::vector<feed::system_source> served_systems::feed_sources() {
+  std::vector<feed::system_source> all;
+  for (auto& s : systems_) all.push_back({&s.door(), s.feeds()});
+  return all;
+}
+
+std::vector<http::mounted> served_systems::mounted(feed::event_feed& topics) {
   std::vector<http::mounted> all;
-  for (auto& s : systems_) all.push_back({s.prefix, &s.door(), &s.traces, &s.history});
+  for (auto& s : systems_) all.push_back({s.prefix, &s.door(), &s.traces, &s.history, &topics});
   return all;
 }
 

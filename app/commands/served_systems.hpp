@@ -9,6 +9,7 @@
 #include "app/commands/served_system.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "base/process/process.hpp"
+#include "http/feed/event_feed.hpp"
 #include "http/handlers/mounts.hpp"
 #include "storage/directory/directory_contents.hpp"
 
@@ -20,7 +21,8 @@ class served_systems {
   /// Throws storage::storage_error.
   served_systems(const std::string& system, const config::values& v, const shared_parts& shared, const process::signals& signals);
 
-  std::vector<http::mounted> mounted();
+  std::vector<feed::system_source> feed_sources();
+  std::vector<http::mounted> mounted(feed::event_feed& topics);
   std::vector<outbound::span_source> span_sources();
 
   /// Into the history of each: `all` as metrics::read has it.

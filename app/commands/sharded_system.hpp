@@ -25,6 +25,11 @@ class sharded_system {
   ~sharded_system() { stop(); }
 
   front_door& door() noexcept { return *door_; }
+  std::vector<feed_source*> feeds() {
+    std::vector<feed_source*> all;
+    for (auto& s : shards_) all.push_back(&s.feed());
+    return all;
+  }
   void start();
   void stop();
   void cancel_backups();

@@ -19,6 +19,13 @@ scope scope_of(const identity::person& who, const resource_declaration& into, st
   return r;
 }
 
+const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
+                                              std::optional<std::uint16_t> context) {
+  for (const auto& c : system.contexts)
+    if (c.resource && context.value_or(c.index) == c.index && !scope_of(who, *c.resource, "read").all) return &c;
+  return nullptr;
+}
+
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text) {
   const auto claim = who.claims.find(std::string(field.name));
   if (claim == who.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;

@@ -19,6 +19,10 @@ struct scope {
 /// `what`: "read", or as name_of(verb_declaration) has it.
 scope scope_of(const identity::person& who, const resource_declaration& into, std::string_view what);
 
+/// A context whose events the person may not all read: the one that is named, or any. nullptr: there is none.
+const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
+                                              std::optional<std::uint16_t> context);
+
 /// What the person's token says of this field; the scalar lives as long as the person. Nothing: it does not say, or something impossible.
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text);
 

@@ -1,4 +1,4 @@
-// What the sessions of one server share: threads, router, limits, counters. Internal to http/.
+// What the sessions of one server share: threads, router, limits, counters. Internal to http/, but for Kafka's listener.
 //
 // Each io thread has a loop of its own, and each connection belongs to one of them: nothing of a connection is ever touched by two
 // threads, so it needs no lock. Ownership: the server and every session hold the engine, so that a late answer finds its loop;
@@ -41,6 +41,8 @@ using timer = net::basic_waitable_timer<steady, net::wait_traits<steady>, execut
 
 class session;
 
+/// Of "[::1]:8080" without the brackets, and localhost as its address.
+std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
 /// Now, for stamps on answers.
 timestamp wall_clock() noexcept;
 

@@ -1,4 +1,4 @@
-// The bytes of one connection: as they are, or in TLS. Internal to http/. On its loop only.
+// The bytes of one connection: as they are, or in TLS. For http/ and Kafka's listener. On its loop only.
 //
 // Of two reads at once, or two writes, none is defined; a read beside a write is.
 #pragma once

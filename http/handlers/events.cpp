@@ -111,6 +111,9 @@ std::optional<problem> read_context(const system_declaration& system, const uri&
 }
 
 action answer_events(const site& s, const call_ptr& c) {
+  if (c->target.parameter("group") != nullptr) return answer_batch(s, c);
+  for (const auto* const name : {"member", "size", "waitMs"})
+    if (c->target.parameter(name) != nullptr) return render(bad(name, "this is for a consumer group; add group, or leave it out."), c->r);
   stream_plan plan;
   if (auto p = read_filters(s.door.system(), c->target, plan)) return render(*p, c->r);
   if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);

@@ -20,6 +20,13 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
 /// Sets the context that the parameter `context` names, if it is there. The problem if there is no such context.
 std::optional<problem> read_context(const system_declaration& system, const uri& target, std::optional<std::uint16_t>& context);
 
+// groups.cpp
+action answer_batch(const site& s, const call_ptr& c);
+action acknowledge_batch(const site& s, const call_ptr& c);
+action answer_groups(const site& s, const call_ptr& c);
+action delete_group(const site& s, const call_ptr& c);
+action answer_kafka(const site& s, const call_ptr& c);
+
 // documents.cpp
 action answer_root(const site& s, const call_ptr& c);
 action answer_profiles(const site& s, const call_ptr& c);

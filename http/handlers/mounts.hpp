@@ -24,13 +24,14 @@ struct mounted {
   front_door* door = nullptr;
   telemetry::trace_ring* traces = nullptr;      ///< of the same life; nullptr: requests leave no span
   const telemetry::history* history = nullptr;  ///< as well; nullptr: none is kept
+  feed::event_feed* topics = nullptr;           ///< as well; nullptr: there are no consumer groups
 };
 
 class mounts {
  public:
   struct mount {
     mount(const server_settings& settings, const mounted& m, doorkeeper& people, route_id first)
-        : routes(settings, *m.door, people, m.prefix, m.history), door(*m.door), traces(m.traces), first_route(first) {}
+        : routes(settings, *m.door, people, m.prefix, m.history, m.topics), door(*m.door), traces(m.traces), first_route(first) {}
     router routes;
     front_door& door;
     telemetry::trace_ring* traces;
@@ -55,6 +56,7 @@ class mounts {
   void answer_other_nodes(const std::function<void(std::function<void()> work)>& run);
   void set_draining() noexcept;
   void set_management_token(const std::string& token);
+  const doorkeeper& people() const noexcept { return doorkeeper_; }
   /// As of doorkeeper.
   void reload_keys() { doorkeeper_.reload(); }
 

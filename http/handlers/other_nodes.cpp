@@ -21,7 +21,7 @@ constexpr std::size_t spans_max = 1000;
 
 // A response's content type is a constant.
 std::string_view content_of(std::string_view type) {
-  constexpr std::array known{content::json, content::problem};
+  constexpr std::array known{content::json, content::problem, content::ndjson, content::ndjson_rfc3339};
   const auto at = std::find(known.begin(), known.end(), type);
   return at == known.end() ? std::string_view() : *at;
 }

@@ -27,7 +27,8 @@ constexpr std::array all{
     fixed_path{"/problems", document | above_systems, read_only, answer_problems},
     fixed_path{"/problems/{slug}", document | above_systems, read_only, answer_problems},
     fixed_path{"/ui/{page}", document | is_page, read_only, answer_page},
-    fixed_path{"/events", reads_data, read_only, answer_events},
+    fixed_path{"/events", reads_data | is_unkept, read_only, answer_events},
+    fixed_path{"/events/acknowledgements", is_unkept, "POST, OPTIONS", acknowledge_batch},
 
     fixed_path{"/session", signing_in, "GET, HEAD, OPTIONS, POST, DELETE", answer_session},
     fixed_path{"/session/sign-in", signing_in, "GET, OPTIONS", begin_at_issuer},
@@ -49,6 +50,8 @@ constexpr std::array all{
     fixed_path{"/actuator/traces", is_operation, read_only, answer_traces, "Recent spans", "spans"},
     fixed_path{"/actuator/traces/{id}", is_operation, read_only, answer_traces, "The spans of one trace", "spans"},
     fixed_path{"/actuator/cluster", is_operation, read_only, answer_cluster, "The nodes that serve the system together", "cluster"},
+    fixed_path{"/actuator/groups", is_operation, read_only, answer_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
+    fixed_path{"/actuator/kafka", is_operation, read_only, answer_kafka, "Where Kafka's clients reach this node, and its topics", "kafkaListener"},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},
@@ -57,6 +60,7 @@ constexpr std::array all{
     fixed_path{"/actuator/deadletters", managed_by_leader, read_only, inspect, "Messages that could not be handled, 1,000 at most", "deadLetter[]"},
     fixed_path{"/actuator/deadletters/{id}", managed_by_leader, "DELETE, OPTIONS", resolve_dead_letter},
     fixed_path{"/actuator/deadletters/{id}/replay", managed_by_leader, "POST, OPTIONS", resolve_dead_letter},
+    fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", answer_faults},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", answer_fault},

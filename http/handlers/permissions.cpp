@@ -91,14 +91,10 @@ std::optional<problem> refuse_reading(const site& s, const call& c, const resour
 }
 
 std::optional<problem> refuse_events(const site& s, const call& c, const event_query& query) {
-  if (!c.who) return std::nullopt;
-  for (const auto& entry : s.table.resources()) {
-    const bool wanted = entry.context != nullptr && (!query.context || *query.context == entry.ref.index);
-    if (wanted && !may_read_all(c, entry))
-      return not_allowed("Your roles do not let you read all events of " + entry.context->name +
-                         ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
-  }
-  return std::nullopt;
+  const auto* const hidden = c.who ? unreadable_context(*c.who, s.door.system(), query.context) : nullptr;
+  if (hidden == nullptr) return std::nullopt;
+  return not_allowed("Your roles do not let you read all events of " + hidden->name +
+                     ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
 }
 
 // A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.

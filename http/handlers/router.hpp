@@ -14,8 +14,9 @@ class router {
  public:
   /// As of site.
   router(const server_settings& settings, front_door& door, doorkeeper& people, std::string prefix = {},
-         const telemetry::history* kept = nullptr)
+         const telemetry::history* kept = nullptr, feed::event_feed* topics = nullptr)
       : site_(settings, door, people, prefix, kept) {
+    site_.topics = topics;
     for (auto* const shard : door.shards()) shards_.emplace_back(settings, *shard, people, prefix, kept);
   }
 

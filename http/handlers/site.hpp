@@ -19,6 +19,10 @@
 #include "http/message/uri.hpp"
 #include "http/settings.hpp"
 
+namespace crema::feed {
+class event_feed;
+}
+
 namespace crema::http {
 
 struct site {
@@ -30,6 +34,7 @@ struct site {
   front_door& door;
   doorkeeper& people;
   const telemetry::history* const figures;
+  feed::event_feed* topics = nullptr;  ///< nullptr: there are no consumer groups
   const std::string prefix;
   const std::size_t depth;  ///< of paths: the segments of the prefix
   const route_table table;

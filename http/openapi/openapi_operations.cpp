@@ -61,6 +61,31 @@ json context_parameter(const system_declaration& system, const char* meaning) {
   return parameter("query", "context", false, {{"type", "string"}, {"enum", names}}, meaning);
 }
 
+void add_groups(json& paths, const server_settings& settings) {
+  const json name = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}};
+  auto& get = paths["/events"]["get"];
+  const auto add = [&](const char* called, const json& schema, const char* meaning) {
+    get["parameters"].push_back(parameter("query", called, false, schema, meaning));
+  };
+  add("group", name, "The next batch of this consumer group, as NDJSON. Not together with `from`, `follow`, `type` and `id`.");
+  add("member", name, "With `group`: the reader's name, which operators see.");
+  add("size", {{"type", "integer"}, {"format", "int64"}, {"minimum", 1}, {"maximum", settings.page_size_max}},
+      "With `group`: so many events at the most; 100 if left out.");
+  add("waitMs", {{"type", "integer"}, {"format", "int64"}, {"minimum", 0}},
+      "With `group`: how long to wait for a batch, up to the setting feed.waitMsMax.");
+  get["responses"]["200"]["headers"]["Crema-Receipt"] = {{"description", "Of a group's batch that has events: what acknowledges it."},
+                                                         {"schema", text}};
+  operation o;
+  o.tag = "events";
+  o.summary = "To acknowledge a batch of a consumer group";
+  auto body = object({{"group", name}, {"receipt", described(text, "The batch's header Crema-Receipt.")}});
+  body.erase("additionalProperties");
+  o.body = {{"required", true}, {"content", content(as_json, body)}};
+  o.responses["204"] = answer("The group's place is durable.", nullptr);
+  o.problems = {409, 410, 415, 422};
+  paths["/events/acknowledgements"]["post"] = to_json(std::move(o), settings);
+}
+
 class operator_paths {
  public:
   operator_paths(json& paths, const server_settings& settings) : paths_(paths), settings_(settings) {}
@@ -137,6 +162,9 @@ void add_management(json& paths, const server_settings& settings) {
     p.manage(path, "post", purpose, {{"204", nothing}}, {404, 409, 415});
     paths[path]["parameters"] = its_name;
   }
+  p.manage("/actuator/groups/{name}", "delete", "To forget a consumer group that has no members", {{"204", nothing}}, {404, 409});
+  paths["/actuator/groups/{name}"]["parameters"] =
+      json::array({parameter("path", "name", true, {{"type", "string"}, {"minLength", 1}}, "The name of the group.")});
   p.manage("/actuator/backup", "post", "To take a backup, or to bring one up to date",
            {{"200", done("The copy is complete.", schema_ref("backup"))}}, {409, 415, 422},
            {{"required", true}, {"content", content(as_json, schema_ref("wantedBackup"))}});
@@ -167,7 +195,8 @@ void add_events(json& document, const system_declaration& system, const server_s
   filters.push_back(context_parameter(system, "Only events of this context."));
   filters.push_back(parameter("query", "id", false, {{"type", "integer"}, {"format", "int64"}, {"minimum", 1}, {"maximum", INT64_MAX}},
                               "Only events of aggregates with this number."));
-  paths["/events"]["get"] = stream_operation("events", "The events of the whole system", std::move(filters), {}, settings);
+  paths["/events"]["get"] = stream_operation("events", "The events of the whole system", std::move(filters), {409}, settings);
+  add_groups(paths, settings);
   document["tags"].push_back({{"name", "events"}, {"description", "What happened."}});
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;

@@ -272,6 +272,21 @@ json backup_schema() {
           {"required", {"directory"}}};
 }
 
+json group_schemas() {
+  return {{"groupMember", object({{"id", text}, {"protocol", one_of({"kafka", "http"})}}, {{"client", text}, {"host", text}})},
+          {"groupPartition",
+           object({{"topic", text}, {"partition", number}, {"end", number}, {"lag", number}}, {{"committed", number}, {"member", text}})},
+          {"consumerGroup", object({{"name", text},
+                                    {"state", one_of({"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"})},
+                                    {"generation", number},
+                                    {"lag", described(number, "Events that it has not committed.")},
+                                    {"members", list_of(schema_ref("groupMember"))},
+                                    {"partitions", list_of(schema_ref("groupPartition"))}})},
+          {"kafkaListener", object({{"address", described(text, "Empty: kafka.listen is not set.")},
+                                    {"leads", described(list_of(number), "The shards that this node leads.")},
+                                    {"topics", list_of(object({{"name", text}, {"partitions", number}}))}})}};
+}
+
 }  // namespace
 
 json operator_schemas() {
@@ -301,7 +316,8 @@ json operator_schemas() {
       {"wantedBackup", backup_schema()},
       {"backup", backup_schema()},
       {"removed", object({{"removed", number}})}};
-  for (const auto& more : {supervision_schemas(), books_schemas(), waiting_schemas(), cluster_schemas(), fault_schemas()}) all.update(more);
+  for (const auto& more : {supervision_schemas(), books_schemas(), waiting_schemas(), cluster_schemas(), fault_schemas(), group_schemas()})
+    all.update(more);
   return all;
 }
 

@@ -165,7 +165,7 @@ void journal_writer::write(batch& gathered) const {
   }
   for (const auto& [context, highest] : gathered.counters_) tx->put(table::meta, counter_key(context), number_key(highest));
   for (const auto& [collection, rows] : gathered.row_counts_) tx->put(table::meta, row_count_key(collection), number_key(rows));
-  for (const auto& [k, v] : gathered.meta_) tx->put(table::meta, k, v);
+  for (const auto& [k, v] : gathered.meta_) v.empty() ? tx->erase(table::meta, k) : tx->put(table::meta, k, v);
   tx->commit();
 }
 

@@ -36,7 +36,7 @@ struct commit_item {
   std::vector<std::pair<std::string, std::uint64_t>> unique_put;         ///< unique_key → id
   std::vector<std::pair<collection_ref, int>> row_delta;                 ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
-  std::vector<std::pair<std::string, std::string>> meta;
+  std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value: the key goes
 };
 
 /// Where the chain of the journal's records ends.

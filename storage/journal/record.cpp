@@ -2,6 +2,10 @@
 
 #include <xxhash.h>
 
+#include <cstring>
+
+#include "storage/journal/record_head.hpp"
+
 namespace crema::storage {
 
 namespace {
@@ -129,7 +133,7 @@ void put_id(std::string& out, const std::array<std::uint8_t, N>& id) {
 
 template <std::size_t N>
 void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
-  for (auto& b : id) b = in.byte();
+  std::memcpy(id.data(), in.take(N).data(), N);
 }
 
 unsigned differences(const address& subject, const address& correlation, const trace_context& trace, const bearer& by) {
@@ -232,6 +236,17 @@ hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   h.undo = read_optional_value(in, types);
   for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, {h.subject, h.correlation, h.trace}, types));
   return h;
+}
+
+void read_before_parts(journal_record& r, wire::reader& in) {
+  const auto flags = read_flags(in, is_compensating | is_sampled | other_trace_id | other_span_id | other_correlation | other_trace_state);
+  r.at.ms = static_cast<std::int64_t>(in.varint());
+  const auto subject = read_address(in);
+  read_differences(in, flags, r.subject, r.correlation, r.trace, {subject, subject, no_trace});
+  r.compensating = (flags & is_compensating) != 0;
+  r.previous = in.varint();
+  r.version = in.varint();
+  r.causation = in.varint();
 }
 
 void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const bearer& by, const type_catalog& types) {
@@ -368,14 +383,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
   journal_record r;
   r.sequence = sequence;
   r.partition = partition;
-  const auto flags = read_flags(in, is_compensating | is_sampled | other_trace_id | other_span_id | other_correlation | other_trace_state);
-  r.at.ms = static_cast<std::int64_t>(in.varint());
-  const auto subject = read_address(in);
-  read_differences(in, flags, r.subject, r.correlation, r.trace, {subject, subject, no_trace});
-  r.compensating = (flags & is_compensating) != 0;
-  r.previous = in.varint();
-  r.version = in.varint();
-  r.causation = in.varint();
+  read_before_parts(r, in);
   for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, {r.subject, r.correlation, r.trace}, types);
   // The sequence is allocated when the record is appended, after its body was encoded: messages get theirs here.
   std::uint32_t index = 0;
@@ -387,6 +395,28 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     for (auto& m : r.held->messages)
       if (m.causation == 0) m.causation = sequence;
   return r;
+}
+
+// Events are a record's first parts.
+record_head decode_head(std::uint64_t sequence, std::string_view body) {
+  wire::reader in(body);
+  journal_record r;
+  read_before_parts(r, in);
+  record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest()};
+  for (; in.byte() == part_event; ++head.events) {
+    in.bytes();  // as encode_value writes it: name, version, fields
+    in.varint();
+    in.bytes();
+  }
+  return head;
+}
+
+value decode_next_event(std::string_view& encoded, const type_catalog& types) {
+  wire::reader in(encoded);
+  if (in.byte() != part_event) throw decode_error("a record has no further event");
+  auto decoded = decode_value(in, types);
+  encoded = in.rest();
+  return decoded;
 }
 
 std::uint16_t partition_of(const address& a, std::uint16_t partitions, shard_id shards) noexcept {

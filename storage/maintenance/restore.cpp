@@ -7,6 +7,7 @@
 #include "storage/journal/journal_reader.hpp"
 #include "storage/journal/journal_writer.hpp"
 #include "storage/journal/merged_log.hpp"
+#include "storage/journal/record_head.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/respelling.hpp"
@@ -171,6 +172,20 @@ restore_report walk(const data_source& from, const system_declaration& system, c
   return report;
 }
 
+// Consumer groups count events, so their offsets hold only where each shard keeps all of its own.
+void keep_group_offsets(const data_source& from, const std::deque<replay>& replayed, store& to) {
+  for (std::size_t s = 0; s < from.size(); ++s)
+    if (replayed[s].end() < next_sequence(*from[s]->read())) return;
+  const auto prefix = std::string(feed_notes_prefix) + group_offsets_prefix;
+  const auto then = from.front()->read();
+  const auto at = then->open(table::meta);
+  if (!at->seek(prefix) || !at->key().starts_with(prefix)) return;
+  const auto tx = to.write();
+  do tx->put(table::meta, at->key(), at->value());
+  while (at->next() && at->key().starts_with(prefix));
+  tx->commit();
+}
+
 std::uint64_t highest_number(const data_source& from, std::string_view key) {
   std::uint64_t highest = 0;
   for (const auto* const s : from) highest = std::max(highest, read_number(*s->read(), table::meta, key).value_or(0));
@@ -251,6 +266,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
                       into[shard].take(record, changed ? encode_body(*record) : std::string(body));
                   });
     moved.finish(write);
+    if (!moved.is_needed()) keep_group_offsets(from, into, *to.front());
     std::uint64_t end = 1;
     for (const auto& i : into) end = std::max(end, i.end());
     for (shard_id s = 0; s < shards; ++s) {  // all come equally far: what one has alone would be left out of the next restore

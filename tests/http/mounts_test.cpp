@@ -70,10 +70,10 @@ TEST_CASE("mounts: each system's routes have names of their own") {
 TEST_CASE("mounts: who may keep an answer is said in the row of its path, below a prefix or not") {
   const house h;
   const auto kept_by = [&](const char* path) { return h.systems.kept_by(h.route(path)); };
-  for (const auto* path : {"/nope", "/hotel/nope", "/actuator/health", "/actuator/prometheus", "/hotel/actuator/info", "/hotel/session"})
+  for (const auto* path :
+       {"/nope", "/hotel/nope", "/actuator/health", "/actuator/prometheus", "/hotel/actuator/info", "/hotel/session", "/hotel/events"})
     CHECK(kept_by(path) == keepers::nobody);
-  for (const auto* path : {"/", "/hotel", "/hotel/cups", "/hotel/cups/1", "/hotel/events", "/hotel/profile"})
-    CHECK(kept_by(path) == keepers::reader);
+  for (const auto* path : {"/", "/hotel", "/hotel/cups", "/hotel/cups/1", "/hotel/profile"}) CHECK(kept_by(path) == keepers::reader);
   for (const auto* path : {"/problems/conflict", "/hotel/openapi.json", "/hotel/profile/cups", "/hotel/ui/orders"})
     CHECK(kept_by(path) == keepers::everybody);
 }

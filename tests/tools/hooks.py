@@ -15,6 +15,13 @@ def before_call(context, case, kwargs):
     # A stream that goes on has no end to wait for.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"
+    # A stream and a group's batch each have parameters of their own. A name's limit is in bytes, and a wait would only take time.
+    if case.path == "/events" and case.query and not _is_negative(case):
+        for name in ("from", "follow", "type", "id", "waitMs") if "group" in case.query else ("member", "size", "waitMs"):
+            case.query.pop(name, None)
+        case.query.update({name: "billing" for name in ("group", "member") if name in case.query})
+        if "group" in case.query and case.headers:
+            case.headers.pop("Last-Event-ID", None)
 
 
 def _is_negative(case):

@@ -28,7 +28,8 @@ def own(make_sample, sample):
 
 def schemathesis(node, document, tmp_path, *arguments):
     config = tmp_path / "schemathesis.toml"
-    config.write_text(CONFIGURATION + "".join(RULE.format(operation) for operation in SYSTEMS[node.system].rules))
+    rules = [*SYSTEMS[node.system].rules, "postEventsAcknowledgements"]  # only the node makes receipts
+    config.write_text(CONFIGURATION + "".join(RULE.format(operation) for operation in rules))
     run_tool(
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",
         "--no-color", "--request-timeout", "10", "--warnings", "off", "--generation-database", "none",

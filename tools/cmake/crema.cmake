@@ -98,10 +98,10 @@ function(crema_sources result root folder pattern)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# crema_library(folder LINKS … PRIVATE_LINKS … SELDOM): every .cpp below the folder, as one static library; a/b is the target a_b.
-# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is compiled in half the time instead of to be fast.
+# crema_library(folder LINKS … PRIVATE_LINKS … SELDOM HOT …): every .cpp below the folder, as one static library; a/b is the target a_b.
+# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is compiled in half the time instead of to be fast. HOT: all but these files.
 function(crema_library folder)
-  cmake_parse_arguments(arg "SELDOM" "" "LINKS;PRIVATE_LINKS" ${ARGN})
+  cmake_parse_arguments(arg "SELDOM" "" "LINKS;PRIVATE_LINKS;HOT" ${ARGN})
   crema_sources(sources ${CMAKE_SOURCE_DIR} ${folder} *.cpp)
   set_property(GLOBAL APPEND PROPERTY crema_rooms ${folder})
   string(REPLACE / _ name ${folder})
@@ -109,6 +109,8 @@ function(crema_library folder)
   crema_compile_together(${name} 50)
   if(arg_SELDOM)
     target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+    list(TRANSFORM arg_HOT PREPEND ${CMAKE_SOURCE_DIR}/${folder}/)
+    set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)
   endif()
   target_link_libraries(${name} PUBLIC crema_flags ${arg_LINKS} PRIVATE ${arg_PRIVATE_LINKS})
 endfunction()
@@ -146,23 +148,27 @@ function(crema_list_systems result)
   set(${result} ${CMAKE_CURRENT_BINARY_DIR}/systems.cpp PARENT_SCOPE)
 endfunction()
 
-# cluster/raft is Rust: optimised and built once for all presets, beside the C++ code. What it needs is fetched once; after that it builds
+# base/rust links the crates. They are built once for all presets, beside the C++ code. What they need is fetched once; after that they build
 # without a network.
-function(crema_raft result)
+function(crema_rust result)
   find_program(PROTOC protoc REQUIRED)
   execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tools/find-rust.sh OUTPUT_VARIABLE rust OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  set(crate ${CMAKE_SOURCE_DIR}/cluster/raft)
-  set(target ${CMAKE_SOURCE_DIR}/build/raft)
-  file(GLOB sources CONFIGURE_DEPENDS ${crate}/src/*.rs)
+  set(crate ${CMAKE_SOURCE_DIR}/base/rust)
+  set(target ${CMAKE_SOURCE_DIR}/build/rust)
+  set(sources)
+  foreach(folder base/rust cluster/raft app/kafka/codec)
+    file(GLOB own CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/src/*.rs ${CMAKE_SOURCE_DIR}/${folder}/Cargo.*)
+    list(APPEND sources ${own})
+  endforeach()
   # Its messages name source files. The program must not differ with the place where it was built.
   string(ASCII 31 next)
   set(flags --remap-path-prefix=$ENV{HOME}=~${next}--remap-path-prefix=${CMAKE_SOURCE_DIR}=.)
   add_custom_command(
-    OUTPUT ${target}/release/libcrema_raft.a
+    OUTPUT ${target}/release/libcrema_rust.a
     COMMAND ${CMAKE_COMMAND} -E env CARGO_ENCODED_RUSTFLAGS=${flags} RUSTC=${rust}/rustc PROTOC=${PROTOC} ${rust}/cargo build --release --locked --quiet --manifest-path ${crate}/Cargo.toml --target-dir ${target}
-    DEPENDS ${sources} ${crate}/Cargo.toml ${crate}/Cargo.lock
-    COMMENT "cluster/raft" VERBATIM)
-  add_custom_target(raft DEPENDS ${target}/release/libcrema_raft.a)
+    DEPENDS ${sources}
+    COMMENT "base/rust" VERBATIM)
+  add_custom_target(rust DEPENDS ${target}/release/libcrema_rust.a)
   # By its path: who links it waits for it, who compiles does not.
-  set(${result} ${target}/release/libcrema_raft.a PARENT_SCOPE)
+  set(${result} ${target}/release/libcrema_rust.a PARENT_SCOPE)
 endfunction()

@@ -221,6 +221,20 @@ export type components = {
             /** Format: int64 */
             term: number;
         };
+        consumerGroup: {
+            /** Format: int64 */
+            generation: number;
+            /**
+             * Format: int64
+             * @description Events that it has not committed.
+             */
+            lag: number;
+            members: components["schemas"]["groupMember"][];
+            name: string;
+            partitions: components["schemas"]["groupPartition"][];
+            /** @enum {string} */
+            state: "Empty" | "PreparingRebalance" | "CompletingRebalance" | "Stable";
+        };
         context: {
             /** Format: int64 */
             awake: number;
@@ -317,6 +331,25 @@ export type components = {
             /** @enum {string} */
             state: "on" | "over";
             target: string;
+        };
+        groupMember: {
+            client?: string;
+            host?: string;
+            id: string;
+            /** @enum {string} */
+            protocol: "kafka" | "http";
+        };
+        groupPartition: {
+            /** Format: int64 */
+            committed?: number;
+            /** Format: int64 */
+            end: number;
+            /** Format: int64 */
+            lag: number;
+            member?: string;
+            /** Format: int64 */
+            partition: number;
+            topic: string;
         };
         health: {
             components: {
@@ -470,6 +503,17 @@ export type components = {
             name: string;
             system: string;
             version: string;
+        };
+        kafkaListener: {
+            /** @description Empty: kafka.listen is not set. */
+            address: string;
+            /** @description The shards that this node leads. */
+            leads: number[];
+            topics: {
+                name: string;
+                /** Format: int64 */
+                partitions: number;
+            }[];
         };
         link: {
             href: string;

@@ -1,0 +1,30 @@
+// Events of one partition as a record batch: https://kafka.apache.org/documentation/#recordbatch. Pure.
+//
+// The only bytes of the protocol that the crate does not write: this runs for each event (docs/adr/0078).
+#pragma once
+
+#include <string>
+
+#include "app/kafka/settings.hpp"
+#include "http/feed/shard_index.hpp"
+
+namespace crema::kafka {
+
+class record_batch {
+ public:
+  /// Offsets follow each other. Returns how many bytes the batch has grown.
+  std::size_t add(const system_declaration& system, const feed::partition_event& e);
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
+  /// Before compression.
+  std::size_t size() const noexcept { return bytes_.size(); }
+  /// Empty where nothing was added.
+  std::string finish(compression by) &&;
+
+ private:
+  std::string bytes_;  // room for the header, then the records
+  std::string value_;
+  std::uint64_t first_offset_ = 0;
+  std::int64_t count_ = 0, first_ms_ = 0, newest_ms_ = 0;
+};
+
+}  // namespace crema::kafka

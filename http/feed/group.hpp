@@ -1,0 +1,141 @@
+// Who belongs to one consumer group, by Kafka's classic protocol: all members join, their leader assigns the partitions, and each member
+// gets its share by a sync. That is one generation. A member that comes, leaves or falls silent begins the next one.
+//
+// A pure state machine: time is passed in, in milliseconds of a steady clock. Each reply is called exactly once, at once or by a later
+// call, and must not call the group.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "http/feed/settings.hpp"
+
+namespace crema::feed {
+
+/// With Kafka's names and numbers.
+enum class group_error : std::int16_t {
+  none = 0,
+  offset_metadata_too_large = 12,
+  coordinator_not_available = 15,
+  not_coordinator = 16,
+  illegal_generation = 22,
+  inconsistent_group_protocol = 23,
+  invalid_group_id = 24,
+  unknown_member_id = 25,
+  invalid_session_timeout = 26,
+  rebalance_in_progress = 27,
+  group_authorization_failed = 30,
+  policy_violation = 44,
+  non_empty_group = 68,
+  group_id_not_found = 69,
+  member_id_required = 79,
+  group_max_size_reached = 81,
+  fenced_instance_id = 82,
+};
+
+enum class group_state : std::uint8_t { empty, preparing_rebalance, completing_rebalance, stable };
+/// As Kafka writes it: "PreparingRebalance".
+std::string_view name_of(group_state s) noexcept;
+
+struct assignment {
+  std::string bytes;                                              ///< as the leader sent them
+  std::vector<std::pair<std::string, std::uint32_t>> partitions;  ///< what they say, for operators
+};
+
+struct member {
+  std::string id;        ///< empty in a join: it has none yet
+  std::string instance;  ///< group.instance.id; empty: none
+  std::string client, host;
+  std::int64_t session_ms = 0, rebalance_ms = 0;
+  std::vector<std::pair<std::string, std::string>> protocols;  ///< name and metadata; what it likes best comes first
+  std::vector<std::string> topics;                             ///< to which it subscribes
+  assignment assigned;
+
+  /// nullptr: it does not know this protocol.
+  const std::string* metadata(std::string_view protocol) const noexcept;
+};
+
+/// Who a member says that it is.
+struct member_claim {
+  std::string id, instance;
+  std::int32_t generation = -1;
+};
+
+struct join_answer {
+  group_error error = group_error::none;
+  std::string member_id;
+  std::int32_t generation = -1;
+  std::string protocol = {}, leader = {};
+  std::vector<member> members = {};  ///< for the leader only
+};
+
+class group {
+ public:
+  using join_reply = std::function<void(const join_answer&)>;
+  using sync_reply = std::function<void(group_error, const std::string& assigned)>;
+
+  /// The settings outlive it.
+  explicit group(const feed_settings& settings) : settings_(settings) {}
+
+  /// `new_id`: for a member that has none. `confirms_id`: it can first be told this id, and comes again with it. Then a client that gives
+  /// up and tries again leaves no member behind.
+  void join(member who, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply);
+  /// `shares`: by member id, from the leader.
+  void sync(const member_claim& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply);
+  group_error heartbeat(const member_claim& who, std::int64_t now_ms);
+  /// By its id, or by its instance alone.
+  group_error leave(const member_claim& who, std::int64_t now_ms);
+  /// Who is no member, and says so with generation -1, may commit while the group is empty.
+  group_error admit_commit(const member_claim& who, std::int64_t now_ms);
+  /// Removes who is late.
+  void tick(std::int64_t now_ms);
+  /// Another node coordinates from now on: all who wait are told so.
+  void resign();
+
+  group_state state() const noexcept { return state_; }
+  std::int32_t generation() const noexcept { return generation_; }
+  const std::string& protocol() const noexcept { return protocol_; }
+  /// The leader first. They die with the next change.
+  std::vector<const member*> members() const;
+  /// It has no member, and expects none.
+  bool is_unused() const noexcept { return members_.empty() && promised_.empty(); }
+
+  /// Of a stable group, so that it goes on with the next coordinator. Of an empty one: "".
+  std::string encode() const;
+  /// Into a new group. Throws decode_error.
+  void restore(std::string_view encoded, std::int64_t now_ms);
+
+ private:
+  struct session {
+    member is;
+    std::int64_t heard_ms = 0;
+    join_reply joining = {};
+    sync_reply syncing = {};
+
+    void refuse_waiting(group_error why);
+  };
+  session* find(std::string member::*by, const std::string& wanted);
+  group_error identify(const member_claim& who);
+  group_error hear(const member_claim& who, std::int64_t now_ms);
+  group_error check(const member& who) const;
+  void remove_if(const std::function<bool(const session&)>& goes, std::int64_t now_ms);
+  void begin_rebalance(std::int64_t now_ms);
+  void complete_join(std::int64_t now_ms);
+  void enter(group_state next, std::int64_t now_ms);
+  std::string elect_protocol() const;
+
+  const feed_settings& settings_;
+  group_state state_ = group_state::empty;
+  std::int32_t generation_ = 0;
+  std::string protocol_;
+  std::vector<session> members_;                      // the oldest first: it leads
+  std::map<std::string, std::int64_t> promised_;      // ids that were told, and until when they count
+  std::int64_t not_before_ms_ = 0, deadline_ms_ = 0;  // of this step of a rebalance
+};
+
+}  // namespace crema::feed

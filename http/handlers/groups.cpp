@@ -1,0 +1,173 @@
+// Consumer groups by HTTP: batches and their acknowledgements, and what operators see of them. docs/http.md.
+#include <nlohmann/json.hpp>
+
+#include "behaviors/core/text.hpp"
+#include "http/feed/batches.hpp"
+#include "http/handlers/handlers.hpp"
+#include "http/handlers/other_nodes.hpp"
+#include "http/handlers/permissions.hpp"
+#include "http/message/negotiate.hpp"
+#include "http/resources/commands.hpp"
+#include "http/resources/feed.hpp"
+
+namespace crema::http {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr const char* name_expected = "a name of 1 to 255 bytes of UTF-8 without control characters is expected.";
+
+problem bad_for_group(const std::string& name, const std::string& detail) {
+  return {problem_code::bad_parameter, name + ": " + detail, name};
+}
+
+// Kafka's clients are told these names, too, and take only UTF-8.
+bool is_usable_name(const std::string& name) { return feed::is_group_name(name) && is_utf8(name); }
+
+// The feed drops work that fails. Its request is answered even so.
+class feed_answer {
+ public:
+  explicit feed_answer(std::function<void(make_response)> done) : done_(std::move(done)) {}
+  ~feed_answer() {
+    if (done_) refuse({rejection_kind::stopped, "The events could not be read; ask again.", {}, 1000});
+  }
+  void give(response made) {
+    std::exchange(done_, nullptr)([made = std::move(made)](const request&) { return made; });
+  }
+  void refuse(rejection why) {
+    std::exchange(done_, nullptr)([why = std::move(why)](const request& r) { return render(why, r); });
+  }
+
+ private:
+  std::function<void(make_response)> done_;
+};
+using feed_answer_ptr = std::shared_ptr<feed_answer>;
+
+feed::completion without_content(const feed_answer_ptr& answer) {
+  return [answer](const std::optional<rejection>& why) { why ? answer->refuse(*why) : answer->give({204, {}, {}, {}, false}); };
+}
+
+// On the feed's thread of the node that coordinates. `r` is what another node is asked.
+action at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
+  auto& first = s.door.shards().empty() ? s.door : *s.door.shards().front();
+  if (is_answered_elsewhere(first, r)) return ask_leader(first, r, s.base(r));
+  return operation_plan{[&s, work = std::move(work)](std::function<void(make_response)> done) {
+    s.topics->post([work, answer = std::make_shared<feed_answer>(std::move(done))] { work(answer); });
+  }};
+}
+
+std::size_t system_in_feed(const site& s) { return s.topics->topics().find(s.door.system().name)->system; }
+
+std::optional<problem> refuse_topic(const site& s, const call& c, const feed::topic& t) {
+  event_query query;
+  query.context = t.context;
+  return refuse_events(s, c, query);
+}
+
+template <class Number>
+std::optional<problem> read_bounded(const uri& target, const char* name, std::uint64_t least, std::uint64_t most, Number& into) {
+  const auto* const text = target.parameter(name);
+  if (text == nullptr) return std::nullopt;
+  const auto n = parse_number(*text);
+  if (!n || *n < least || *n > most) return bad_for_group(name, std::to_string(least) + " to " + std::to_string(most) + " is expected.");
+  into = static_cast<Number>(*n);
+  return std::nullopt;
+}
+
+std::optional<problem> read_batch_request(const site& s, const call& c, feed::batch_request& wanted) {
+  for (const auto* const name : {"from", "follow", "type", "id"})
+    if (c.target.parameter(name) != nullptr)
+      return bad_for_group(name, "a group gets all events of a system or a context, from where it stands; leave this out.");
+  if (!c.r.last_event_id.empty()) return bad_for_group("Last-Event-ID", "the node keeps a group's place; leave this out.");
+  wanted.group_name = *c.target.parameter("group");
+  if (!is_usable_name(wanted.group_name)) return bad_for_group("group", name_expected);
+  const auto* const reader = c.target.parameter("member");
+  wanted.reader = reader != nullptr ? *reader : "unnamed";
+  if (!is_usable_name(wanted.reader)) return bad_for_group("member", name_expected);
+  std::optional<std::uint16_t> context;
+  if (auto p = read_context(s.door.system(), c.target, context)) return p;
+  wanted.of = s.topics->topics().find(s.door.system().name + (context ? "." + s.door.system().contexts[*context].name : ""));
+  if (wanted.of == nullptr || wanted.of->key != wanted.of->name)
+    return problem{problem_code::conflict, "context: it has only views, and so no events; choose another one.", "context"};
+  if (auto p = read_bounded(c.target, "size", 1, s.settings.page_size_max, wanted.events_max)) return p;
+  if (auto p = read_bounded(c.target, "waitMs", 0, static_cast<std::uint64_t>(s.topics->settings().wait_ms_max), wanted.wait_ms)) return p;
+  return refuse_topic(s, c, *wanted.of);
+}
+
+std::string text_member(const json& body, const char* name) {
+  const auto at = body.find(name);
+  return at != body.end() && at->is_string() ? at->get<std::string>() : std::string();
+}
+
+}  // namespace
+
+action answer_batch(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return not_found(c->r);
+  feed::batch_request wanted;
+  if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
+  // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
+  const auto times = c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_form::rfc3339 : asked_times(c->r.accept);
+  auto passed_on = c->r;
+  if (times == time_form::rfc3339) passed_on.target += "&rfc3339=true";
+  const auto media = times == time_form::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
+  if (c->r.verb == method::head) return response{200, media, {}, {}, false};  // nobody would get the batch
+  wanted.append = [&door = s.door, times](std::string& body, const stored_event& e) { append_feed_entry(body, door, e, false, times); };
+  return at_coordinator(s, passed_on, [&from = *s.topics, &door = s.door, wanted, media](const feed_answer_ptr& answer) {
+    feed::take_batch(from, wanted, [&door, answer, media](result<feed::batch> taken) {
+      if (!taken) return answer->refuse(taken.why());
+      response made{200, media, std::move(taken->body), {}, false};
+      made.header("Crema-History", door.history());
+      if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
+      answer->give(std::move(made));
+    });
+  });
+}
+
+action acknowledge_batch(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return not_found(c->r);
+  const auto parsed = parse_body(c->r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
+  const auto name = text_member(std::get<json>(parsed), "group");
+  if (!is_usable_name(name)) return render(rejection::invalid("group", std::string("group: ") + name_expected), c->r);
+  const auto receipt = feed::parse_receipt(text_member(std::get<json>(parsed), "receipt"), s.topics->topics());
+  if (!receipt || receipt->of->system != system_in_feed(s))
+    return render(rejection::invalid("receipt", "receipt: the header Crema-Receipt of a batch is expected, as it came."), c->r);
+  if (const auto p = refuse_topic(s, *c, *receipt->of)) return render(*p, c->r);
+  if (!s.door.history().empty() && receipt->history != s.door.history())
+    return render(problem{problem_code::place_lost, "The receipt is of another history: the data were restored. Take a new batch."}, c->r);
+  return at_coordinator(s, c->r, [&at = *s.topics, name, receipt](const feed_answer_ptr& answer) {
+    feed::acknowledge(at, name, *receipt, without_content(answer));
+  });
+}
+
+action answer_groups(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return json_response(200, "[]");
+  return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s)](const feed_answer_ptr& answer) {
+    feed::report_groups(of, system, [answer](const result<json>& all) {
+      all ? answer->give(json_response(200, text_of(*all))) : answer->refuse(all.why());
+    });
+  });
+}
+
+action delete_group(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return render(rejection::no_such("group"), c->r);
+  return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s), name = (*c)[2]](const feed_answer_ptr& answer) {
+    feed::remove_group(of, system, name, without_content(answer));
+  });
+}
+
+// Nodes ask each other for this, too: app/kafka/brokers.cpp.
+action answer_kafka(const site& s, const call_ptr& /*c*/) {
+  json told{{"address", ""}, {"leads", json::array()}, {"topics", json::array()}};
+  if (s.topics != nullptr) {
+    const auto system = system_in_feed(s);
+    told["address"] = s.topics->kafka_address();
+    told["leads"] = s.topics->systems()[system].led_shards();
+    for (const auto& t : s.topics->topics().all())
+      if (t.system == system) told["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
+  }
+  return json_response(200, text_of(told));
+}
+
+}  // namespace crema::http

@@ -1,0 +1,118 @@
+"""Consumer groups by HTTP: GET /events?group=, and what operators see of them."""
+
+import concurrent.futures
+import json
+
+import pytest
+
+from crema import all_events, nothing_under_way, place, run, wait_until
+
+
+def take(node, group, **parameters):
+    """Events of orders, and their receipt. A change of the lead is waited for."""
+    answer = wait_until(lambda: node.get("/events", params={"group": group, "context": "order", **parameters}), 30, "a batch")
+    assert answer.headers["Cache-Control"] == "no-store" and answer.headers["Content-Type"] == "application/x-ndjson"
+    return [json.loads(line) for line in answer.text.splitlines()], answer.headers.get("Crema-Receipt")
+
+
+def acknowledge(node, group, receipt):
+    def status():
+        return node.post("/events/acknowledgements", json={"group": group, "receipt": receipt}).status_code
+    return wait_until(lambda: (said := status()) != 503 and said, 30, "an answer of the coordinator")
+
+
+def read_to_the_end(node, group, **parameters):
+    seen = []
+    while (batch := take(node, group, **parameters))[1]:
+        seen += batch[0]
+        assert acknowledge(node, group, batch[1]) == 204
+    return seen
+
+
+def ids(events):
+    return sorted(event["id"] for event in events)
+
+
+def test_a_group_gets_each_event_once_from_any_node(node, phone):
+    for _ in range(20):
+        place(node, phone)
+    assert sorted(read_to_the_end(node, "billing", size=2), key=lambda event: event["offset"]) == all_events(node, context="order")
+    answer = wait_until(lambda: node.get("/events?group=other&size=1", headers={"Accept": "application/x-ndjson;times=rfc3339"}), 30)
+    assert answer.json()["timestamp"].endswith("Z")
+
+
+@pytest.mark.parametrize("query, field", [("group=", "group"), ("group=%ff", "group"), ("group=" + "g" * 256, "group"), ("group=g&from=1", "from"),
+                                          ("group=g&size=0", "size"), ("group=g&size=1001", "size"), ("group=g&waitMs=30001", "waitMs"),
+                                          ("group=g&context=tea", "context"), ("size=1", "size")])
+def test_a_wrong_parameter_is_named(node, query, field):
+    answer = node.get("/events?" + query)
+    assert answer.status_code == 400 and answer.json()["detail"].startswith(field + ":")
+
+
+def test_five_readers_share_the_work(make_node):
+    node = make_node()
+    for _ in range(60):
+        place(node)
+    nothing_under_way(node)
+    with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        shares = pool.map(lambda _: read_to_the_end(node, "billing", context=None, size=3), range(5))
+        assert sorted((event for share in shares for event in share), key=lambda event: event["offset"]) == all_events(node)
+
+
+def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
+    node = make_node()
+    for _ in range(9):
+        place(node)
+    assert node.request("HEAD", "/events?group=billing&context=order").status_code == 200  # and takes nothing
+    receipts = {events[0]["id"]: receipt for events, receipt in (take(node, "billing", size=1, member="till") for _ in range(8))}
+    assert sorted(receipts) == list(range(1, 9)) and take(node, "billing") == ([], None)
+    [group] = node.get("/actuator/groups").json()
+    assert (group["lag"], group["members"]) == (9, [{"id": "till", "protocol": "http"}])
+    wait_until(lambda: "crema_feed_lag_events 9" in node.get("/actuator/prometheus").text)
+    assert node.delete("/actuator/groups/billing", headers=node.as_manager).status_code == 409
+    assert acknowledge(node, "billing", receipts[1]) == 204
+    events, receipt = take(node, "billing")
+    assert ids(events) == [9]
+    assert acknowledge(node, "billing", receipts[1]) == 204 and take(node, "billing") == ([], None)  # a repetition frees nothing
+    assert acknowledge(node, "another", receipt) == 409
+    assert acknowledge(node, "billing", receipt + "x") == acknowledge(node, "", receipt) == 422
+
+
+def test_a_batch_that_nobody_acknowledges_comes_again(make_node):
+    node = make_node({"feed.acknowledgeMs": 200})
+    place(node)
+    events, _ = take(node, "billing")
+    assert take(node, "billing", waitMs=30000, size=1000)[0] == events != []
+
+
+def test_places_and_receipts_outlive_a_kill_and_a_deleted_group_begins_anew(make_node):
+    node = make_node({"feed.groupsMax": 1})
+    place(node)
+    assert ids(read_to_the_end(node, "billing")) == [1]
+    place(node)
+    _, receipt = take(node, "billing")
+    node.kill9()
+    node.start()
+    assert acknowledge(node, "billing", receipt) == 204 and take(node, "billing") == ([], None)
+    assert "feed.groupsMax" in node.get("/events?group=another").json()["detail"]
+    assert [node.delete("/actuator/groups/billing", headers=node.as_manager).status_code for _ in range(2)] == [204, 404]
+    node.restart()
+    assert ids(read_to_the_end(node, "billing")) == [1, 2]
+
+
+def test_a_restore_keeps_places_only_with_all_events(make_node):
+    node = make_node()
+    place(node)
+    place(node)
+    read_to_the_end(node, "billing")
+    place(node)
+    _, receipt = take(node, "billing")
+    first = all_events(node, context="order")[0]["offset"]
+    node.stop()
+    assert run("verify", "--data", node.data).returncode == 0
+    for more, expected in [([], [3]), (["--to", first], [1])]:
+        restored = make_node(started=False)
+        done = run("restore", node.data, "--data", restored.data, *more)
+        assert done.returncode == 0, done.stderr
+        assert acknowledge(restored.start(), "billing", receipt) == 410
+        assert ids(read_to_the_end(restored, "billing")) == expected

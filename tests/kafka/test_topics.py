@@ -1,0 +1,224 @@
+"""What a topic has, who may read it, and the limits of the listener."""
+
+import json
+import select
+import signal
+import struct
+import time
+
+import pytest
+from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from crema import REPOSITORY, order_body, run, wait_until
+from kafka_clients import address_of, listening
+from people import People
+from samples import Sample
+from topics import Wire, array, event_lines, group_of, order, partitions, short, take, text
+
+ONE_PARTITION = {"kafka.aliases": "all=cafeteria/1"}
+
+
+@pytest.mark.parametrize("compression, codec", [("none", 0), ("gzip", 1), ("zstd", 0)])  # a fetch as old as Wire's knows no zstd
+def test_a_record_is_an_event_with_its_number_time_and_headers(make_node, make_consumer, compression, codec):
+    node = make_node({**listening(), **ONE_PARTITION, "kafka.compression": compression})
+    order(node, 20)
+    lines = list(event_lines(node))
+    consumer = make_consumer(node)
+    consumer.assign(partitions("all", count=1))
+    messages = take(consumer, len(lines))
+    assert [(m.offset(), m.value()) for m in messages] == list(enumerate(lines))
+    events = {event["offset"]: event for event in map(json.loads, lines)}
+    for message, event in zip(messages, events.values()):
+        headers = {name: value.decode() for name, value in message.headers()}
+        assert (int(message.key()), headers["type"], int(headers["position"])) == (event["id"], event["eventType"], event["offset"])
+        assert headers["traceparent"].split("-")[1] == event["traceId"]
+        assert time.strftime("%Y%m%d%H%M%S", time.gmtime(message.timestamp()[1] // 1000)) == event["timestamp"]
+        if event["context"] == "drink":
+            assert events[int(headers["causation"])]["traceId"] == event["traceId"]
+        if event["eventType"] == "Ordered":
+            assert "causation" not in headers
+    assert short(Wire(node).fetch("all")[1], 21) == codec
+
+
+def test_a_context_is_read_from_a_time_and_from_its_end(make_node, make_consumer):
+    node = make_node(listening())
+    order(node, 16)
+    then_ms = int(time.time() * 1000) + 1
+    wait_until(lambda: time.time() * 1000 > then_ms)
+    order(node, 8)
+    consumer = make_consumer(node)
+    assert {p.offset for p in consumer.offsets_for_times(partitions("cafeteria.order", then_ms * 2), 20)} == {OFFSET_END}
+    assert {consumer.get_watermark_offsets(p, 20) for p in partitions("cafeteria.order")} == {(0, 3)}
+    consumer.assign(consumer.offsets_for_times(partitions("cafeteria.order", then_ms), 20))
+    assert sorted((int(m.key()), m.partition(), m.offset()) for m in take(consumer, 8)) == [(n, n % 8, 2) for n in range(17, 25)]
+
+
+def test_the_shipped_settings_of_breakfast_have_the_topic_of_its_original(make_node, make_consumer):
+    node = make_node(listening(), system="breakfast", config=REPOSITORY / "config/breakfast.json")
+    Sample(node)
+    lines = list(event_lines(node))
+    consumer = make_consumer(node)
+    consumer.assign(partitions("gmfd", count=1))
+    assert [m.value() for m in take(consumer, len(lines))] == lines
+
+
+def test_one_group_reads_several_systems_and_each_keeps_its_offsets(make_node, make_consumer):
+    node = make_node(listening(), system="--all")
+    assert node.post("/cafeteria/orders", json=order_body()).ok and node.post("/breakfast/customers", json={"name": "Kim"}).ok
+    consumer = make_consumer(node)
+    consumer.subscribe(["cafeteria.order", "breakfast.customer"])
+    take(consumer, 2)
+    consumer.commit(asynchronous=False)
+    consumer.close()
+    node.restart()
+    assert node.delete("/cafeteria/actuator/groups/billing", headers=node.as_manager).status_code == 204
+    assert node.get("/cafeteria/actuator/groups").json() == []
+    [group] = node.get("/breakfast/actuator/groups").json()
+    assert group["lag"] == 0 and {p["topic"] for p in group["partitions"]} == {"breakfast.customer"}
+
+
+def test_a_group_goes_on_by_http_where_kafkas_client_has_stopped(make_node, make_consumer):
+    node = make_node(listening())
+    order(node, 5)
+    consumer = make_consumer(node)
+    consumer.subscribe(["cafeteria.order"])
+    take(consumer, 5)
+    consumer.commit(asynchronous=False)
+    assert node.get("/events?group=billing&context=order").status_code == 409
+    consumer.close()
+    wait_until(lambda: group_of(node)["state"] == "Empty")
+    order(node, 1)
+    assert node.get("/events?group=billing&context=order").json()["id"] == 6
+
+
+def test_writing_is_refused_with_a_sentence(make_node):
+    node = make_node(listening())
+    errors = []
+    producer = Producer({"bootstrap.servers": address_of(node)})
+    producer.produce("cafeteria", b"{}", on_delivery=lambda error, _: errors.append(error))
+    producer.flush(20)
+    assert [e.code() for e in errors] == [KafkaError.POLICY_VIOLATION]
+    assert b"can only be read" in Wire(node).ask(0, 8, struct.pack(">hhi", -1, 1, 0) + array(text("cafeteria") + array(struct.pack(">ii", 0, -1))))
+    with pytest.raises(KafkaException, match="can only be read"):
+        Producer({"bootstrap.servers": address_of(node), "transactional.id": "till"}).init_transactions(20)
+    admin = AdminClient({"bootstrap.servers": address_of(node)})
+    made = admin.create_topics([NewTopic("cafeteria", 1), NewTopic("other", 1)])
+    assert [f.exception(20).args[0].code() for f in made.values()] == [KafkaError.TOPIC_ALREADY_EXISTS, KafkaError.POLICY_VIOLATION]
+
+
+def test_a_fetch_waits_for_an_event_and_keeps_to_its_sizes(make_node):
+    node = make_node({**listening(), **ONE_PARTITION, "feed.batchBytesMax": 2048})
+    wire = Wire(node)
+    wire.begin_fetch("cafeteria.order", partition=1, wait_ms=60000)
+    assert Wire(node).fetch("cafeteria.order", partition=1, wait_ms=50) == (0, b"")
+    assert select.select([wire.socket], [], [], 0)[0] == []
+    order(node, 10)
+    assert b'"Ordered"' in wire.end_fetch()[1]
+    end = len(list(event_lines(node)))
+    assert [wire.fetch("all", offset)[0] for offset in (end, end + 1, -1)] == [0, KafkaError.OFFSET_OUT_OF_RANGE, KafkaError.OFFSET_OUT_OF_RANGE]
+    assert wire.fetch("all", partition=1)[0] == wire.fetch("other")[0] == KafkaError.UNKNOWN_TOPIC_OR_PART
+    batch = wire.fetch("all")[1]
+    assert batch.rindex(b'"eventType"') - 20 < 2048 <= len(batch)
+    assert wire.fetch("all", batch.count(b'"eventType"'), bytes_max=1)[1].count(b'"eventType"') == 1  # though more was read ahead
+    assert wire.fetch("all")[1] == batch
+
+
+def test_each_limit_holds_at_its_edge(make_node):
+    node = make_node({**listening(), "kafka.requestBytesMax": 1024, "kafka.requestEntriesMax": 16, "kafka.connectionsMax": 2,
+                      "kafka.offsetMetadataBytesMax": 5, "feed.groupsMax": 1, "feed.waitMsMax": 100})
+    first, second = Wire(node), Wire(node)
+    assert Wire(node).receive() is None
+    assert first.fetch("cafeteria.order", wait_ms=60000) == (0, b"")
+    assert [first.commit("a", "cafeteria", "m" * n) for n in (5, 6)] == [0, KafkaError.OFFSET_METADATA_TOO_LARGE]
+    assert [first.commit(name, "cafeteria") for name in ("b" * 255, "b" * 256)] == [KafkaError.POLICY_VIOLATION, KafkaError.INVALID_GROUP_ID]
+    assert [first.ask(3, 1, array(text("t" * (n - Wire.HEADER_BYTES - 6)))) is None for n in (1024, 1025)] == [False, True]
+    assert [second.ask(3, 1, array(*[text("t")] * n)) is None for n in (16, 17)] == [False, True]
+
+
+def test_what_cannot_be_answered_ends_only_its_connection(make_node):
+    node = make_node(listening())
+    for request in [(999, 0), (1, 3), (3, 1), (3, 1, array(text("cafeteria"))[:-1])]:
+        assert Wire(node).ask(*request) is None
+    assert short(Wire(node).ask(18, 99)) == KafkaError.UNSUPPORTED_VERSION
+    wait_until(lambda: "999 is not supported" in (node.data / "logs/crema.log").read_text())
+    waiting = Wire(node)
+    waiting.begin_fetch("cafeteria.order", wait_ms=30000)
+    node.stop()
+
+
+@pytest.mark.parametrize("settings, said", [
+    ({"kafka.listen": "0.0.0.0:9092", "kafka.advertise": "shop.example:9092"}, "kafka.listen is 0.0.0.0:9092, which others reach"),
+    ({"kafka.listen": "0.0.0.0:9092", "security.insecure": "true"}, "set kafka.advertise"),
+    ({"kafka.listen": "192.0.2.1:9092", "security.insecure": "true"}, "set kafka.listen to"),
+    ({"kafka.aliases": "orders=order"}, "choose one of cafeteria, "),
+    ({"kafka.aliases": "orders=cafeteria/3"}, "1, 2, 4, 8 or 16"),
+    ({"kafka.aliases": "cafeteria=cafeteria.order"}, "of this name already"),
+])
+def test_a_wrong_setting_is_told_with_its_fix(make_node, settings, said):
+    node = make_node(settings, started=False).launch()
+    assert node.wait_for_exit() != 0 and said in node.tail()
+
+
+def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
+    machines = tmp_path / "machines.json"
+    keys = {role: run("key", machines, role, "--role", role).stdout.strip() for role in ("manager", "barista", "nobody")}
+    node = make_node({**listening(), "security.machinesFile": machines, "kafka.joinDelayMs": 0})
+    assert Wire(node).ask(3, 1, array()) is None
+    wires = {role: Wire(node).sign_in(key) for role, key in keys.items()}
+    for role, readable in {"manager": [None, "drink", "payment"], "barista": ["drink"], "nobody": []}.items():
+        for context in (None, "drink", "payment"):
+            topic, may = f"cafeteria.{context}" if context else "cafeteria", context in readable
+            assert wires[role].fetch(topic)[0] == wires[role].commit(role, topic) == (0 if may else KafkaError.TOPIC_AUTHORIZATION_FAILED)
+            for group in (None, "by-http"):
+                answer = node.get("/events", params={"context": context, "group": group}, headers={"Authorization": f"Bearer {keys[role]}"})
+                assert answer.status_code == (200 if may else 403)
+    refused = KafkaError.GROUP_AUTHORIZATION_FAILED
+    assert wires["manager"].join("billing", "cafeteria") == wires["barista"].join("bar", "cafeteria.drink") == 0
+    assert wires["barista"].join("billing", "cafeteria.drink") == wires["barista"].join("other", "cafeteria") == refused
+    assert short(wires["barista"].ask(42, 0, array(text("manager"))), -2) == refused
+    assert b"billing" in wires["manager"].ask(16, 0) and b"billing" not in wires["barista"].ask(16, 0)
+    assert "kafka:cafeteria.payment" in (node.data / "logs/audit.log").read_text()
+    machines.write_text('{"machines": []}')
+    node.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: wires["manager"].ask(16, 0) is None, what="the end of the key on an open connection")
+
+
+def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make_consumer, tmp_path):
+    node = make_node(listening())
+    order(node, 1)
+    node.stop()
+    people, machines, certificates = People(tmp_path), tmp_path / "machines.json", tmp_path / "certificates"
+    assert run("certs", certificates, "localhost", "books").returncode == 0
+    key = run("key", machines, "billing", "--role", "manager").stdout.strip()
+    assert run("key", machines, "books", "--role", "manager", "--certificate", "books").returncode == 0
+    node.settings |= {**people.settings, "security.machinesFile": machines, "kafka.advertise": address_of(node).replace("127.0.0.1", "localhost"),
+                      "http.certificateFile": certificates / "localhost.pem", "http.keyFile": certificates / "localhost-key.pem",
+                      "http.clientAuthorityFile": certificates / "authority.pem"}
+    node.launch()
+    wait_until(lambda: "events at localhost" in node.tail())
+
+    def connect(shown="localhost", security_protocol="SASL_SSL", **options):
+        consumer = make_consumer(node, bootstrap_servers=node.settings["kafka.advertise"], broker_address_family="v4", security_protocol=security_protocol,
+                                 ssl_ca_location=certificates / "authority.pem", ssl_certificate_location=certificates / f"{shown}.pem",
+                                 ssl_key_location=certificates / f"{shown}-key.pem", **options)
+        consumer.assign(partitions("cafeteria.order"))
+        return consumer
+
+    token, errors = people.token("manager"), []
+    for consumer in (connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key), connect("books", "SSL"),
+                     connect(sasl_mechanism="OAUTHBEARER", oauth_cb=lambda _: (token, time.time() + 3600))):
+        assert take(consumer, 1)[0].key() == b"1"
+    stranger = connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key + "0", error_cb=errors.append)
+    wait_until(lambda: stranger.poll(0) is None and any("does not count" in e.str() for e in errors))
+
+
+def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node, make_consumer):
+    node = make_node(listening())
+    first, second = (make_consumer(node, partition_assignment_strategy="cooperative-sticky", heartbeat_interval_ms=100, group_instance_id=name) for name in "ab")
+    revoked = []
+    first.subscribe(["cafeteria.order"], on_revoke=lambda _, given_up: revoked.extend(given_up))
+    wait_until(lambda: first.poll(0) is None and len(first.assignment()) == 8, 30)
+    second.subscribe(["cafeteria.order"])
+    wait_until(lambda: first.poll(0) is second.poll(0) is None and len(second.assignment()) == 4, 30)
+    assert sorted(p.partition for p in revoked) == sorted(p.partition for p in second.assignment())
