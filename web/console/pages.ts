@@ -29,6 +29,7 @@ export const consolePages: readonly Page[] = [
     load: async () => (await import("./events")).Events,
     roles: ["operator", "manager"],
   },
+  { path: "console/groups", title: () => say("groups"), load: async () => (await import("./groups")).Groups, roles },
   {
     path: "console/data",
     title: () => say("data"),
