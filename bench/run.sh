@@ -9,8 +9,8 @@ set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 "$source_dir/tools/install-deps.sh" bench >&2
-# The row with a browser has it from the tests.
-if [[ $# -eq 0 || " $* " == *" pages "* ]]; then
+# The rows with a browser and with Java have them from the tests.
+if [[ $# -eq 0 || " $* " == *" pages "* || " $* " == *" kafka "* ]]; then
   "$source_dir/tools/install-deps.sh" test >&2
   "$source_dir/tests/tools/install.sh"
 fi

@@ -1,6 +1,6 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import access, again, build, busy, cluster, connections, copy, curve, finder, get, growth, inflight, instances, pages, post, profile, rival, scale, single, stored
+from suite.rows import access, again, build, busy, cluster, connections, copy, curve, finder, get, growth, inflight, instances, kafka, pages, post, profile, rival, scale, single, stored
 
 ROWS = {
     "post": post.measure,
@@ -23,6 +23,7 @@ ROWS = {
     "scale": scale.measure,
     "instances": instances.measure,
     "copy": copy.measure,
+    "kafka": kafka.measure,
     "pages": pages.measure,
     "curve": curve.measure,
     "profile": profile.measure,

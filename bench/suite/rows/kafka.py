@@ -1,0 +1,126 @@
+"""Kafka's clients: a reader that is behind, beside the same records in a Kafka broker; how soon a waiting one has an event; what one costs orders."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import statistics
+import subprocess
+import time
+
+import crema
+from kafka_clients import address_of, java, listening, use_python_clients
+
+from suite import load
+from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
+from suite.pairs import measure_in_turn
+from suite.servers import listens, node
+
+ORDERS = 250_000
+
+
+@contextlib.contextmanager
+def running(command, **options):
+    process = subprocess.Popen(command, **options)
+    try:
+        yield process
+    finally:
+        process.kill()
+        process.wait()
+
+
+@contextlib.contextmanager
+def broker(directory):
+    """Its address."""
+    port, controller = crema.free_port(), f"127.0.0.1:{crema.free_port()}"
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    file = directory / "server.properties"
+    file.write_text(f"process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@{controller}\ncontroller.listener.names=CONTROLLER\n"
+                    f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://{controller}\nlog.dirs={directory}/log\nnum.partitions=8\n")
+    subprocess.run([*java("tools", "kafka.tools.StorageTool"), "format", "-t", "crema-benchmark", "-c", file], check=True, capture_output=True)
+    try:
+        with running([*java("tools", "kafka.Kafka", ["-Xms1G", "-Xmx1G"]), file]):
+            crema.wait_until(lambda: listens(port), 120, "the broker")
+            yield f"127.0.0.1:{port}"
+    finally:
+        shutil.rmtree(directory)
+
+
+def tell(reader, *words):
+    print(*words, file=reader.stdin, flush=True)
+
+
+def result_of(reader):
+    """Events, and events a second."""
+    count, seconds = map(float, reader.stdout.readline().split())
+    return count, count / seconds
+
+
+def catch_up(bench, reader, own):
+    while crema.total(own, "orders") < bench.scaled(ORDERS):
+        load.measure(own.port, "post", seconds=1)
+    crema.nothing_under_way(own)
+    with broker(bench.directory / "broker") as other:
+        tell(reader, "copy", address_of(own), other)
+        events, _ = result_of(reader)
+
+        def read(address):
+            tell(reader, "read", address)
+            count, rate = result_of(reader)
+            if count != events:
+                raise MeasuredWrongly(f"{address} gave {count} of {events} events")
+            return rate
+
+        for _ in range(10):  # until Java has compiled the broker and the client
+            read(other)
+        return events, measure_in_turn(bench, "kafka, behind", lambda *_: read(other), lambda *_: read(address_of(own)))
+
+
+def delay_ms(own):
+    """Each order follows the event of the one before at once, so it meets nearly all of feed.lingerMs."""
+    use_python_clients()
+    from confluent_kafka import Consumer, TopicPartition
+    with contextlib.closing(Consumer({"bootstrap.servers": address_of(own), "group.id": "bench", "enable.auto.commit": False})) as consumer:
+        consumer.assign([TopicPartition("cafeteria.order", p, consumer.get_watermark_offsets(TopicPartition("cafeteria.order", p))[1]) for p in range(8)])
+        delays = []
+        for _ in range(200):
+            number = crema.place(own)
+            answered = time.perf_counter()
+            message = consumer.poll(10)
+            delays.append(1000 * (time.perf_counter() - answered))
+            if message is None or int(message.key()) != number:
+                raise MeasuredWrongly(f"the event of order {number} did not come")
+        return statistics.median(delays)
+
+
+def processor_s(process):
+    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def orders(bench, reader, seed, seconds):
+    """Of a new node: orders a second, and orders for a second of its own processor time. Without a reader, it has no listener either."""
+    with node(bench.directory / "followed", {**(listening() if reader else {}), **bench.settings}) as own:
+        if reader:
+            tell(reader, "follow", address_of(own), seconds + 0.5)
+        done = load.measure(own.port, "post", seed=seed, seconds=seconds)
+        used_s = processor_s(own.process)
+        if reader and result_of(reader)[0] < 3 * done.requests:
+            raise MeasuredWrongly("the reader did not keep up")
+        return done.per_second, done.requests / used_s
+
+
+def measure(bench):
+    with running(java("java", "Measured", []), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as reader:
+        with node(bench.directory / "read", {**listening(), **bench.settings}) as own:
+            events, behind = catch_up(bench, reader, own)
+            delays = [delay_ms(own) for _ in range(bench.rounds)]
+        beside = measure_in_turn(bench, "kafka, orders", lambda *round_: orders(bench, None, *round_), lambda *round_: orders(bench, reader, *round_))
+    return RowResult("kafka", [
+        Metric("a reader that is behind, to a Kafka broker", "×", [own / other for other, own in behind], at_least(0.5)),
+        Metric("its events", "/s", [own for _, own in behind]),
+        Metric("from the answer to a waiting reader", "ms", delays, at_most(10)),
+        Metric("orders with a reader, to without", "×", [read[0] / alone[0] for alone, read in beside], at_least(0.95)),
+        Metric("the same by the node's processor time", "×", [read[1] / alone[1] for alone, read in beside]),
+    ], notes=[f"{events:,.0f} events in 8 partitions; the reader runs on the same processors"])
