@@ -27,7 +27,7 @@ bool may_use(const request& r, const feed::consumer_group* g) {
   bool reads_any = false;
   for (const auto& t : r.at.events.topics().all()) {
     const bool may = may_read(r, t);
-    if (!may && g != nullptr && g->is_reading(t)) return false;
+    if (!may && g != nullptr && (g->is_reading(t) || g->has_committed(t))) return false;
     reads_any = reads_any || may;
   }
   return reads_any;
@@ -122,11 +122,13 @@ tree committed_partitions(const request& r, const feed::consumer_group& g) {
 tree offsets_of(const request& r, const tree& asked) {
   const auto g = find_group(r, text_at(asked, "group_id"), group_error::none);
   tree topics;
+  std::set<const feed::committed_offset*> told;  // each once, however often it is asked for
   for (const auto& t : asked["topics"].is_null() && g.is != nullptr ? committed_partitions(r, *g.is) : asked["topics"]) {
     const auto found = find_topic(r, text_at(t, "name"));
     tree partitions;
     for (const auto& p : t["partition_indexes"]) {
       const auto* const at = g.is != nullptr && found.is != nullptr ? g.is->committed(*found.is, p.get<std::uint32_t>()) : nullptr;
+      if (at != nullptr && !told.insert(at).second) continue;
       partitions.push_back({{"partition_index", p},
                             {"committed_offset", at != nullptr ? static_cast<std::int64_t>(at->offset) : -1},
                             {"metadata", at != nullptr ? at->metadata : ""},
@@ -285,9 +287,7 @@ void delete_groups(const request_ptr& r) {
       results->push_back({{"group_id", name}, {"error_code", why}});
       if (results->size() == count) r->answer({{"results", *results}});
     };
-    auto g = find_group(*r, name.get<std::string>(), group_error::group_id_not_found);
-    for (const auto& t : r->at.events.topics().all())
-      if (g.is != nullptr && g.is->has_committed(t) && !may_read(*r, t)) g.why = group_error::group_authorization_failed;
+    const auto g = find_group(*r, name.get<std::string>(), group_error::group_id_not_found);
     g.why != group_error::none ? note(g.why)
                                : r->at.events.groups().remove(name.get<std::string>(), std::nullopt, on_feed_thread(*r, note));
   }

@@ -52,6 +52,10 @@ result<batch> lease_batch(event_feed& f, const batch_request& wanted) {
   if (!opened) return opened.why();
   auto& g = **opened;
   const auto& t = *wanted.of;
+  for (std::uint32_t p = 0; p < t.partitions(); ++p)
+    if (g.next_of(t, p) > f.end_of(t, p))
+      return rejection::conflict("This group has committed an offset beyond the end of partition " + std::to_string(p) +
+                                 ", and would skip events; reset its offsets, or delete it.");
   batch made;
   const auto partition = free_partition(f, g, t);
   if (!partition) return made;

@@ -52,7 +52,8 @@ group_error group::check(const member& who) const {
   if (who.session_ms < settings_.session_ms_min || who.session_ms > settings_.session_ms_max) return group_error::invalid_session_timeout;
   auto bytes = who.client.size() + who.instance.size();
   for (const auto& [name, metadata] : who.protocols) bytes += name.size() + metadata.size();
-  if (bytes > settings_.member_bytes_max) return group_error::policy_violation;
+  constexpr std::size_t protocols_max = 16;  // clients offer up to three, and an election compares each with all
+  if (bytes > settings_.member_bytes_max || who.protocols.size() > protocols_max) return group_error::policy_violation;
   for (const auto& p : who.protocols) {
     const auto agrees = [&](const session& m) {
       return m.is.id == who.id || (!who.instance.empty() && m.is.instance == who.instance) || m.is.metadata(p.first) != nullptr;
@@ -134,6 +135,8 @@ void group::sync(const member_claim& who, std::map<std::string, assignment> shar
   if (const auto why = heartbeat(who, now_ms); why != group_error::none) return reply(why, {});
   auto& own = *find(&member::id, who.id);
   if (state_ == group_state::stable) return reply(group_error::none, own.is.assigned.bytes);
+  for (const auto& [id, share] : shares)
+    if (share.bytes.size() > settings_.member_bytes_max) return reply(group_error::policy_violation, {});
   own.refuse_waiting(group_error::rebalance_in_progress);
   own.syncing = std::move(reply);
   if (&own != &members_.front()) return;

@@ -383,7 +383,7 @@ TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they
              storage::idempotency_value(1, at, {0, 1, {}}, storage::encode_row({k < came ? 1U : 2U, 1}, value::of(account{}))));
   }
   std::string ages;  // nodes have worked for longer than a day since the first record
-  for (const std::uint64_t number : {0, 2, 25 * 3'600'000}) wire::put_varint(ages, number);
+  for (const std::uint64_t number : {0U, 2U, 25U * 3'600'000}) wire::put_varint(ages, number);
   put->put(storage::table::meta, storage::record_ages_key(), ages);
   put->commit();
   n.crash();

@@ -109,7 +109,7 @@ TEST_CASE("reference data: who knows a newer price than the lease is not refused
 TEST_CASE("reference data: where the replicas cannot catch up, the caller is told and nothing is recorded") {
   till_among_shards n;
   const auto sent = n.order_at(100);
-  n.answer(rejection{rejection_kind::stopped, "No node leads."});
+  n.answer(rejection{rejection_kind::stopped, "No node leads.", {}});
   REQUIRE((sent->done() && sent->answer->refused));
   CHECK(sent->answer->refused->kind == rejection_kind::stopped);
   CHECK(n.event_names() == std::vector<std::string>{"ProductAdded"});

@@ -136,6 +136,20 @@ def test_each_limit_holds_at_its_edge(make_node):
     assert [second.ask(3, 1, array(*[text("t")] * n)) is None for n in (16, 17)] == [False, True]
 
 
+def test_a_group_takes_few_assignors_and_tells_each_offset_once(make_node):
+    wire = Wire(make_node({**listening(), "kafka.joinDelayMs": 0}))
+    assert [wire.join(f"of {n}", "cafeteria", n) for n in (16, 17)] == [0, KafkaError.POLICY_VIOLATION]
+    assert wire.commit("billing", "cafeteria", "a note") == 0
+    assert wire.ask(9, 3, text("billing") + array(text("cafeteria") + array(bytes(4), bytes(4)))).count(b"a note") == 1
+
+
+def test_a_reader_by_http_is_told_of_an_offset_beyond_the_end(make_node):
+    node = make_node(listening())
+    for offset, status in ((0, 200), (1, 409)):
+        assert Wire(node).commit("billing", "cafeteria", offset=offset) == 0
+        assert node.get("/events?group=billing").status_code == status
+
+
 def test_what_cannot_be_answered_ends_only_its_connection(make_node):
     node = make_node(listening())
     for request in [(999, 0), (1, 3), (3, 1), (3, 1, array(text("cafeteria"))[:-1])]:
@@ -176,6 +190,7 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     refused = KafkaError.GROUP_AUTHORIZATION_FAILED
     assert wires["manager"].join("billing", "cafeteria") == wires["barista"].join("bar", "cafeteria.drink") == 0
     assert wires["barista"].join("billing", "cafeteria.drink") == wires["barista"].join("other", "cafeteria") == refused
+    assert wires["barista"].join("manager", "cafeteria.drink") == refused  # it has offsets, and no member now
     assert short(wires["barista"].ask(42, 0, array(text("manager"))), -2) == refused
     assert b"billing" in wires["manager"].ask(16, 0) and b"billing" not in wires["barista"].ask(16, 0)
     assert "kafka:cafeteria.payment" in (node.data / "logs/audit.log").read_text()

@@ -105,12 +105,12 @@ class Wire:
         self.begin_fetch(*what, **how)
         return self.end_fetch()
 
-    def commit(self, group, topic, metadata=""):
+    def commit(self, group, topic, metadata="", offset=0):
         """The error."""
-        entry = text(topic) + array(struct.pack(">iq", 0, 0) + text(metadata))
+        entry = text(topic) + array(struct.pack(">iq", 0, offset) + text(metadata))
         return short(self.ask(8, 2, text(group) + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + array(entry)), -2)
 
-    def join(self, group, topic):
+    def join(self, group, topic, assignors=1):
         """The error."""
         subscription = struct.pack(">h", 0) + array(text(topic)) + sized(b"")
-        return short(self.ask(11, 0, text(group) + struct.pack(">i", 30000) + text("") + text("consumer") + array(text("range") + sized(subscription))))
+        return short(self.ask(11, 0, text(group) + struct.pack(">i", 30000) + text("") + text("consumer") + array(*[text("range") + sized(subscription)] * assignors)))
