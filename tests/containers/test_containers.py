@@ -75,8 +75,8 @@ def containers(tmp_path_factory):
 
 
 def test_the_image_adds_little_to_debian(containers):
-    # Debian's own slim image has 75 MB.
-    assert containers.size_mb("crema") - containers.size_mb("debian:bookworm-slim") < 45
+    # Debian's own slim image has 75 MB. libphonenumber with ICU takes some 40 of what is added.
+    assert containers.size_mb("crema") - containers.size_mb("debian:bookworm-slim") < 85
 
 
 def test_each_profile_stands_alone():
