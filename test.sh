@@ -36,7 +36,7 @@ asan_tests=(storage http:server outbound cluster:links)
 tsan_tests=(actors:threads http:server cluster:links)
 
 say "The rest: some 35 minutes on two processors"
-"$source_dir/tools/build.sh" release
+"$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
 
 # One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.
 mkdir -p "$build/test"

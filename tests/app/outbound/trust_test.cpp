@@ -277,7 +277,7 @@ TEST_CASE(
   const auto deliver = [&] {
     auto done = std::make_shared<std::promise<delivery_report>>();
     auto result = done->get_future();
-    sink.deliver({"id", "to", "text", {}}, [done](delivery_report r) { done->set_value(std::move(r)); });
+    sink.deliver({{"to", "text"}, "id", {}}, [done](delivery_report r) { done->set_value(std::move(r)); });
     REQUIRE(result.wait_for(2 * patience) == std::future_status::ready);
     return result.get();
   };

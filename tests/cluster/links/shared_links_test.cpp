@@ -61,7 +61,7 @@ TEST_CASE("shared links: each shard hears its own messages and files only") {
   REQUIRE(n1.reaches("n2"));
   REQUIRE(n1.ports[0]->send("n2", 3, "to the first"));
   REQUIRE(n1.ports[1]->send("n2", 3, "to the second"));
-  for (std::size_t shard : {0, 1}) {
+  for (const std::size_t shard : {0U, 1U}) {
     REQUIRE(n2.heard[shard].has(&heard_here::messages, 1));
     CHECK(n2.heard[shard].messages.front() == arrived_message{"n1", 3, shard == 0 ? "to the first" : "to the second"});
   }
