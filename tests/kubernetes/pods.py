@@ -67,7 +67,7 @@ class Pod(Node):
         given = {**image, "CREMA_DATA__DIRECTORY": str(self.data), "CREMA_HTTP__LISTEN": f"127.0.0.1:{self.port}"}
         assert given.keys() == image.keys()
         for one in container["env"]:
-            text = one["value"] if "value" in one else {"metadata.name": self.name}[one["valueFrom"]["fieldRef"]["fieldPath"]]
+            text = one["value"] if "value" in one else {"metadata.name": self.name, "metadata.namespace": "shop"}[one["valueFrom"]["fieldRef"]["fieldPath"]]
             given[one["name"]] = self.localized(re.sub(r"\$\((\w+)\)", lambda found: given[found[1]], text))
         return {**os.environ, **given}
 

@@ -83,6 +83,7 @@ def test_a_node_takes_all_settings(tmp_path):
     release = Release(tmp_path, rendered(EXAMPLES / "everything.yaml"), secrets)
     settings = release.pod(1).settings_taken()
     assert settings["cluster.node"]["value"] == "crema-1"
+    assert (settings["kafka.listen"]["value"], settings["kafka.advertise"]["value"]) == ("0.0.0.0:9092", "crema-1.crema-nodes.shop.svc:9092")
     assert settings["payment.bulkhead.callTimeoutMs"]["value"] == 610
     assert settings["http.trustedProxies"]["value"] == ["10.0.0.0/8"]
     assert settings["http.managementToken"]["origin"] != "default"

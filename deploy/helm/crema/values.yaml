@@ -31,6 +31,10 @@ cluster:
   # A Secret with authority.pem, and for each node NAME.pem and NAME-key.pem, as `crema certs` makes them. More than one node needs it.
   secret: ""
 
+# Kafka's clients in this Kubernetes cluster read the events at RELEASE:9092, with the door's TLS, keys and network policy (docs/kafka.md).
+kafka:
+  enabled: false
+
 # Volumes have to be disks: network file systems such as NFS are refused. An empty class is the default one.
 storage:
   data: {size: 8Gi, class: ""}

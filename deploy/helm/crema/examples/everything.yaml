@@ -11,6 +11,8 @@ doorAuthority: {secret: crema-door, key: ca.crt}
 settings:
   http.trustedProxies: [10.0.0.0/8]
   payment.bulkhead.callTimeoutMs: 610
+kafka:
+  enabled: true
 spread: required
 networkPolicy:
   from:

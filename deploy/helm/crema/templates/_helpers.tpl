@@ -74,7 +74,7 @@ volumes:
 {{- define "crema.check" -}}
 {{- $s := .Values.settings }}
 {{- $f := .Values.secretFiles }}
-{{- range $name := list "data.directory" "http.listen" "cluster.node" "cluster.listen" "cluster.advertise" "cluster.join" "cluster.authorityFile" "cluster.certificateFile" "cluster.keyFile" }}
+{{- range $name := list "data.directory" "http.listen" "kafka.listen" "kafka.advertise" "cluster.node" "cluster.listen" "cluster.advertise" "cluster.join" "cluster.authorityFile" "cluster.certificateFile" "cluster.keyFile" }}
 {{- if or (hasKey $s $name) (hasKey $f $name) }}{{ fail (printf "%s is set by the chart; leave it out of settings and secretFiles." $name) }}{{ end }}
 {{- end }}
 {{- range $name, $_ := $f }}

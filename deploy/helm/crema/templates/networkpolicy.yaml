@@ -9,7 +9,7 @@ spec:
     matchLabels: {{- include "crema.nodes" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: http}]
+    - ports: [{port: http}{{ if .Values.kafka.enabled }}, {port: kafka}{{ end }}]
       {{- if or .Values.networkPolicy.from (index .Values.settings "security.insecure") }}
       from:
         - podSelector:

@@ -10,6 +10,9 @@ spec:
   selector: {{- include "crema.nodes" . | nindent 4 }}
   ports:
     - {name: http, port: 8080, targetPort: http}
+    {{- if .Values.kafka.enabled }}
+    - {name: kafka, port: 9092, targetPort: kafka}
+    {{- end }}
 ---
 # A name for each node. They have to find each other before any of them is ready.
 apiVersion: v1
@@ -23,6 +26,9 @@ spec:
   selector: {{- include "crema.nodes" . | nindent 4 }}
   ports:
     - {name: http, port: 8080, targetPort: http}
+    {{- if .Values.kafka.enabled }}
+    - {name: kafka, port: 9092, targetPort: kafka}
+    {{- end }}
     {{- if .Values.cluster.secret }}
     - {name: links, port: 7000, targetPort: links}
     {{- end }}

@@ -55,8 +55,17 @@ spec:
             - {name: CREMA_CLUSTER__CERTIFICATE_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE).pem}
             - {name: CREMA_CLUSTER__KEY_FILE, value: /etc/crema/links/$(CREMA_CLUSTER__NODE)-key.pem}
             {{- end }}
+            {{- if .Values.kafka.enabled }}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: CREMA_KAFKA__LISTEN, value: "0.0.0.0:9092"}
+            - {name: CREMA_KAFKA__ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc:9092"}
+            {{- end }}
           ports:
             - {name: http, containerPort: 8080}
+            {{- if .Values.kafka.enabled }}
+            - {name: kafka, containerPort: 9092}
+            {{- end }}
             {{- if .Values.cluster.secret }}
             - {name: links, containerPort: 7000}
             {{- end }}
