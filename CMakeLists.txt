@@ -18,7 +18,7 @@ include(check)
 # One target a folder, below behaviors one for the core and one a system; the arrows are the design's layering (tests/layering_test.py holds the includes to it).
 crema_behaviors()
 crema_library(base/process PRIVATE_LINKS systemd::systemd)
-crema_library(storage LINKS behaviors_core base_process PRIVATE_LINKS lmdb::lmdb xxhash::xxhash zstd::zstd)
+crema_library(storage LINKS behaviors_core base_process Boost::headers PRIVATE_LINKS lmdb::lmdb xxhash::xxhash zstd::zstd)
 crema_library(http/identity LINKS nlohmann_json::nlohmann_json PRIVATE_LINKS storage cjose::cjose OpenSSL::Crypto)
 crema_library(base/telemetry LINKS behaviors_core PRIVATE_LINKS prometheus-cpp::core spdlog::spdlog)
 crema_library(base/tls LINKS Boost::headers OpenSSL::SSL PRIVATE_LINKS storage)

@@ -1,5 +1,7 @@
 // The composition root: which parts a process has, and in which order they start and end. The parts are put together in app/commands/.
+#include <dlfcn.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -21,11 +23,18 @@
 #include "config/explain.hpp"
 #include "config/settings.hpp"
 #include "http/server.hpp"
+#include "storage/directory/paced_sync.hpp"
 
 // Read by jemalloc at start: freed memory goes back to the system after a second, also when nobody allocates; and it asks for huge
 // pages, as what waits and what is awake is spread over more memory than the processor finds its way through in small ones.
 extern "C" const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,dirty_decay_ms:1000,muzzy_decay_ms:0,thp:always";
+
+// Stands before the C library's, as LMDB has no hook between the writes of a commit and its sync.
+extern "C" int fdatasync(int file) {
+  static const auto of_library = reinterpret_cast<int (*)(int)>(dlsym(RTLD_NEXT, "fdatasync"));
+  return crema::storage::paced_sync::before_sync(file) ? of_library(file) : -1;
+}
 
 namespace {
 

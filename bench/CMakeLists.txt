@@ -1,4 +1,6 @@
 # The programs of the benchmarks. None is part of the default build: bench/run.sh asks for what it needs.
+add_compile_options(-Wno-missing-field-initializers)  # as the tests: a record may get more fields
+
 function(crema_bench name)
   add_executable(${name} EXCLUDE_FROM_ALL ${name}.cpp)
   target_link_libraries(${name} PRIVATE crema_flags ${ARGN})
@@ -14,13 +16,15 @@ crema_bench(bulk_load behaviors actors)
 add_executable(crema_profiled EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/app/main.cpp)
 target_link_libraries(crema_profiled PRIVATE crema_flags ${crema_parts} -fuse-ld=bfd)
 
+add_custom_target(bench DEPENDS bare_server many_customers commit_cost bulk_load crema_profiled)
+
 # Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Only where Google Benchmark is installed.
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/micro/*_bench.cpp)
   add_executable(micro EXCLUDE_FROM_ALL ${sources})
   target_link_libraries(micro PRIVATE crema_flags behaviors actors http benchmark::benchmark_main)
-  add_custom_target(bench DEPENDS micro bare_server many_customers commit_cost bulk_load crema_profiled)
+  add_dependencies(bench micro)
 endif()
 
 # The allocator that crema itself is linked with.

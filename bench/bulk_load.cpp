@@ -50,7 +50,7 @@ std::string phone_of(std::uint64_t customer) {
 command_request order_of(const std::string& phone, std::uint16_t context) {
   command_request r;
   r.context = context;
-  r.command = value::of(cafeteria::place_order{phone, "coffee", 2, 1000, {}});
+  r.command = value::of(cafeteria::place_order{phone, "coffee", 2, 1000});
   r.trace.sampled = false;
   r.time_limit = 60s;
   return r;

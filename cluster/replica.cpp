@@ -9,8 +9,8 @@
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/shard.hpp"
 #include "storage/logged/store_to_read.hpp"
-#include "storage/logged/write_set.hpp"
 #include "storage/node_store.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::cluster {
 

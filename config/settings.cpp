@@ -94,6 +94,9 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.kept_awake_max, integer("runtime.keptAwakeMax", 16, 10000000,
                                  "Above this number of aggregates in memory, idle ones leave it, the longest idle first. Few fit into the "
                                  "processor's cache, which makes all of them faster."));
+  bind(s.cached_max, integer("runtime.cachedMax", 0, 10000000,
+                             "States of passivated aggregates that a busy context keeps, some 300 bytes each, and as many of their keys. "
+                             "Others are read from the store. Its partitions get equal shares, rounded down."));
   bind(s.mailbox_max,
        integer("runtime.mailboxMax", 1, 1000000, "Messages that may wait for one aggregate. Above it, requests to it are refused (503)."));
   bind(s.in_flight_max,
@@ -377,8 +380,11 @@ void bind_feed(const binder& bind, feed::feed_settings& s) {
                        "in each shard instead of 8.")
                       .shaped("NAME=TOPIC", is_assignment));
   bind(s.members_max, integer("kafka.membersMax", 1, 1000, "Members of one group. Above it: GROUP_MAX_SIZE_REACHED."));
-  bind(s.member_bytes_max,
-       integer("kafka.memberBytesMax", kib, mib, "A member's names and subscriptions together. Above it: POLICY_VIOLATION.").in("bytes"));
+  bind(s.member_bytes_max, integer("kafka.memberBytesMax", kib, mib,
+                                   "A member's names and subscriptions together, and also its assignment. Above it: POLICY_VIOLATION.")
+                               .in("bytes"));
+  bind(s.assignors_max,
+       integer("kafka.assignorsMax", 1, 100, "Assignors that a member offers; usual are up to three. Above it: POLICY_VIOLATION."));
   bind(s.commit_metadata_bytes_max, integer("kafka.offsetMetadataBytesMax", 0, 16 * kib,
                                             "The text that a client commits with an offset. Above it: OFFSET_METADATA_TOO_LARGE.")
                                         .in("bytes"));
@@ -563,6 +569,7 @@ void bind_system(const binder& bind, const system_declaration& system, const std
 node_settings settings_of(const values& v) {
   node_settings n;
   bind_settings(binder(v), n);
+  if (auto& log = n.store.log.log; log.kept_bytes > 0) log.compress_from_bytes = 512;  // then it reaches twice as far back
   return n;
 }
 

@@ -27,7 +27,13 @@ std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
   if (!zone) throw config_error("shop.timeZone: this machine knows no time zone '" + name + "'");
   return [zone = *zone](timestamp t) -> timestamp {
     using namespace std::chrono;
-    const auto offset = zone.lookup(floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))).offset;
+    // Every decision asks, and mostly what the one before has asked.
+    thread_local std::optional<std::pair<cctz::time_zone, sys_seconds>> asked;
+    thread_local int offset = 0;
+    if (const std::pair now(zone, floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))); now != asked) {
+      offset = zone.lookup(now.second).offset;
+      asked = now;
+    }
     return {t.ms + offset * 1000LL};
   };
 }

@@ -18,6 +18,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 LIBRARIES = {
     "caf/": "CAF",
     "lmdb.h": "LMDB",
+    "boost/unordered/": "hash tables",
     "boost/": "Boost",
     "spdlog/": "spdlog",
     "fmt/": "fmt",
@@ -57,7 +58,7 @@ class Rule:
 
 RULES = {
     "behaviors": Rule(["behaviors"], ["nlohmann/json"], posix=False),
-    "storage": Rule(["behaviors/core", "base/process", "storage"], ["xxHash", "Zstandard"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
+    "storage": Rule(["behaviors/core", "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
     "base/process": Rule(["base/process"], ["libsystemd"]),
     "http/identity": Rule(["behaviors/core", "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
     "http/feed": Rule(["behaviors/core", "base/process", "base/telemetry", "http/feed"], ["nlohmann/json"]),
@@ -69,7 +70,7 @@ RULES = {
     "config": Rule(["behaviors", "config"], ["nlohmann/json", "libphonenumber", "ICU"], only={"cctz": lambda path: path == "config/time_zone.cpp"}, headers=SETTINGS),
     "app/cli": Rule(["behaviors", "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
     # Ports only: which store is behind them is the composition root's business. And no system's own words.
-    "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash"], not_folders=STORES),
+    "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule(["behaviors/core", "storage", "base/telemetry", "actors", "cluster", "base/tls"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
     "http": Rule(["behaviors/core", "http/identity", "base/telemetry", "http", "base/tls"], ["Boost", "nlohmann/json", "xxHash"],

@@ -42,8 +42,8 @@ caf::behavior bookkeeper::make_behavior() {
     if (const auto target = caf::actor_cast<caf::actor>(self)) caf::anon_send(target, something_waits{});
   });
   send(this, read_journal_on{});
-  return {[this](read_journal_on) { read_journal(); }, [this](something_waits) { delayed_send(this, count_every, count_now{}); },
-          [this](count_now) { count(); }, [this](write_down_now) { write_down(); }};
+  return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { delayed_send(this, count_every, count_now{}); },
+                [this](count_now) { count(); }, [this](write_down_now) { write_down(); });
 }
 
 void bookkeeper::on_exit() {

@@ -1,4 +1,4 @@
-// Sees to it that the books are counted from committed events, beside all orders and never in their way. After a start it reads from the
+// Sees to it that the books are counted from committed events, and stored. After a start it reads from the
 // journal what came after the last checkpoint. Runs under the root; losing it loses nothing.
 #pragma once
 

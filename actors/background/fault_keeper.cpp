@@ -40,14 +40,11 @@ fault_keeper::fault_keeper(caf::actor_config& cfg, services& shared) : base_acto
 
 caf::behavior fault_keeper::make_behavior() {
   tick();
-  return {
-      [this](detoured& d) { receive(std::move(d)); },
-      [this](faults_changed) { look(); },
-      [this](look_around) {
-        ticking_ = false;
-        look();
-      },
-  };
+  return handle([this](detoured& d) { receive(std::move(d)); }, [this](faults_changed) { look(); },
+                [this](look_around) {
+                  ticking_ = false;
+                  look();
+                });
 }
 
 // From here on nothing takes the detour, and what is on it comes back, each pair's in its order.

@@ -43,17 +43,18 @@ housekeeper::housekeeper(caf::actor_config& cfg, services& shared)
 caf::behavior housekeeper::make_behavior() {
   delayed_send(this, look_every, look_after{});
   if (shared_.settings.scrub_bytes_per_s > 0) send(this, scrub_on{});
-  return {[this](look_after) {
-            if (!forgetting_) forget_keys();
-            look_for_room();
-            trim_when_idle();
-            delayed_send(this, look_every, look_after{});
-          },
-          [this](keys_forgotten some) {
-            forgetting_ = false;
-            if (some.go_on) forget_keys();
-          },
-          [this](scrub_on) { delayed_send(this, scrub(), scrub_on{}); }};
+  return handle(
+      [this](look_after) {
+        if (!forgetting_) forget_keys();
+        look_for_room();
+        trim_when_idle();
+        delayed_send(this, look_every, look_after{});
+      },
+      [this](keys_forgotten some) {
+        forgetting_ = false;
+        if (some.go_on) forget_keys();
+      },
+      [this](scrub_on) { delayed_send(this, scrub(), scrub_on{}); });
 }
 
 // In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.

@@ -12,12 +12,22 @@ namespace {
 constexpr std::size_t pending_batches_max = 256;  // more: let go, and read from the journal
 constexpr std::size_t records_per_write = 2000;
 constexpr milliseconds look_at_stall_every{50};
-constexpr int rounds_between_writes = 16;  // of a busy journal
+constexpr int rounds_between_writes = 16;            // of a busy journal
+constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the processor's cache while they wait
 
 struct written {};
 struct round_passed {};
 struct read_on {};
 struct look_whether_over {};
+
+// Another core has made them.
+void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_record>>& records, std::size_t at) {
+  if (at + 6 >= records.size()) return;
+  storage::prefetch(records[at + 6].get(), sizeof(storage::journal_record));
+  __builtin_prefetch(records[at + 4]->events.data());
+  __builtin_prefetch(records[at + 4]->confirmed.data());
+  for (const auto& e : records[at + 2]->events) storage::prefetch(e.data(), 192);
+}
 
 // Nothing is wrong with the event that was to be shown.
 bool took_too_long(const std::exception& e) noexcept {
@@ -52,23 +62,20 @@ caf::behavior projector::make_behavior() {
   });
   // What a predecessor appended last is durable once this passes: only then does the checkpoint tell where to go on.
   shared_.journal.after_durable(this, read_on{}, guard_);
-  return {
-      [this](committed_batch_ptr& b) { receive(std::move(b)); },
-      [this](written) {
-        rounds_left_ = behind_ ? 0 : rounds_between_writes;
-        rest();
-      },
-      [this](round_passed) { rest(); },
-      [this](read_on) { work(); },
-      [this](look_whether_over) {
-        if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms())) {
-          delayed_send(this, look_at_stall_every, look_whether_over{});
-        } else {
-          stalled_by_ = 0;
-          work();
-        }
-      },
-  };
+  return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
+                [this](written) {
+                  rounds_left_ = behind_ ? 0 : rounds_between_writes;
+                  rest();
+                },
+                [this](round_passed) { rest(); }, [this](read_on) { work(); },
+                [this](look_whether_over) {
+                  if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms())) {
+                    delayed_send(this, look_at_stall_every, look_whether_over{});
+                  } else {
+                    stalled_by_ = 0;
+                    work();
+                  }
+                });
 }
 
 void projector::on_exit() {
@@ -125,7 +132,10 @@ bool projector::apply_live() {
   while (!pending_.empty() && n < records_per_write) {
     const auto batch = std::move(pending_.front());
     pending_.pop_front();
-    for (const auto& r : batch->records) apply(r);
+    for (std::size_t i = 0; i < batch->records.size(); ++i) {
+      prefetch_ahead(batch->records, i);
+      apply(batch->records[i]);
+    }
     n += batch->records.size();
   }
   return !pending_.empty();
@@ -146,7 +156,7 @@ bool projector::apply_from_journal() {
 }
 
 void projector::apply(const std::shared_ptr<const storage::journal_record>& r) {
-  began_us_ = shared_.time.steady_us();
+  began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
   try {
     views_->apply(r);
   } catch (const std::exception& e) {
@@ -166,7 +176,8 @@ void projector::record_shown(const storage::journal_record& r, bool failed) {
   auto own = r.trace;
   own.span_id = {};
   const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
-  shared_.spans.record({"view", what, context_.index, r.subject.id, own, r.trace.span_id, began_us_, 0, failed});
+  shared_.spans.record(
+      {"view", what, context_.index, r.subject.id, own, r.trace.span_id, began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
 }
 
 void projector::write() {
@@ -183,7 +194,8 @@ void projector::write() {
 // Under load one write covers the events of several commits: rows that change together are written together. An idle journal is
 // not waited for, and who has fallen behind does not rest.
 void projector::rest() {
-  if (rounds_left_ > 0 && shared_.journal.depth() > 0) {
+  const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
+  if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
     --rounds_left_;
     append_request round;
     round.deferrable = true;

@@ -29,7 +29,7 @@ caf::behavior timer_service::make_behavior() {
   shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
   jumped_ms_ = shared_.time.jumped_ms();
   shared_.journal.after_durable(this, timers_on_disk{});
-  return {
+  return handle(
       [this](timers_on_disk) {
         loaded_ = true;
         read_up_to_ = shared_.journal.durable() - 1;
@@ -46,8 +46,7 @@ caf::behavior timer_service::make_behavior() {
       [this](look) {
         armed_for_ms_ = 0;
         fire_due();
-      },
-  };
+      });
 }
 
 void timer_service::load() {

@@ -9,20 +9,27 @@ namespace crema::actors {
 
 namespace {
 constexpr std::size_t pooled_max = 32;
-constexpr std::size_t remembered_keys_max = 1024;  // of one partition; then all are forgotten
 constexpr milliseconds unused_under_pressure{500};
 }  // namespace
 
+// A cache that is full begins anew. False: there is to be none.
+template <class Map>
+bool active_entities::make_room_in(Map& cache) const {
+  const auto entries_max = shared_.settings.cached_max / shared_.settings.partitions;
+  if (cache.size() == entries_max) cache.clear();
+  return entries_max > 0;
+}
+
 std::uint64_t active_entities::id_of(const storage::address& to) {
   if (to.key.empty()) return to.id;
-  for (const auto* const ids : {&ids_by_key_, &stored_ids_})
+  for (const auto* const ids : {&stored_ids_, &ids_by_key_})
     if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
   const auto key = storage::unique_key(context_.index, to.key);
   std::optional<std::uint64_t> stored;
   if (shared_.store.may_have(storage::table::index, key)) stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
   if (!stored) return ids_by_key_[to.key] = shared_.allocate_id(context_.index);
-  if (stored_ids_.size() == remembered_keys_max) stored_ids_.clear();
-  return stored_ids_[to.key] = *stored;
+  if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
+  return *stored;
 }
 
 void active_entities::deliver(delivery_ptr d) {
@@ -47,8 +54,8 @@ active_entities::place active_entities::activate(std::uint64_t id, const std::st
   const auto p = at->second = by_use_.emplace(by_use_.end());
   p->id = id;
   p->key = key;
-  count_active(1);
   make_room();
+  count_active();
   start(*p);
   return p;
 }
@@ -64,6 +71,10 @@ void active_entities::start(slot& s) {
     pooled_.pop_back();
     s.by.knows_aggregate = false;
   }
+  if (const auto cached = cached_.find(s.id); cached != cached_.end()) {
+    s.by.gauge->state = std::move(cached->second);
+    cached_.erase(cached);
+  }
   if (const auto waiting = std::exchange(s.waiting, nullptr))
     for (auto& d : *waiting) send_to(s, std::move(d));
 }
@@ -71,9 +82,9 @@ void active_entities::start(slot& s) {
 void active_entities::send_to(slot& s, delivery_ptr d) {
   ++s.by.sent;
   if (std::exchange(s.by.knows_aggregate, true))
-    owner_.send(s.by.handle, std::move(d));
+    caf::anon_send(s.by.handle, std::move(d));
   else
-    owner_.send(s.by.handle, become_aggregate{s.id, s.key}, std::move(d));
+    caf::anon_send(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
 }
 
 void active_entities::touch(place p) {
@@ -84,13 +95,14 @@ void active_entities::touch(place p) {
 }
 
 void active_entities::forget(place p) {
-  if (!p->key.empty()) ids_by_key_.erase(p->key);
+  if (!ids_by_key_.empty()) ids_by_key_.erase(p->key);
   slots_.erase(p->id);
   by_use_.erase(p);
-  count_active(-1);
 }
 
-void active_entities::count_active(std::int64_t more) {
+void active_entities::count_active() {
+  const auto more = std::ssize(slots_) - std::exchange(counted_, std::ssize(slots_));
+  if (more == 0) return;
   shared_.awake += more;
   shared_.contexts[context_.index].awake += more;
   shared_.contexts[context_.index].awake_in[guard_.where.partition] += more;
@@ -134,15 +146,16 @@ void active_entities::kill_all() {
     if (s.by.handle) caf::anon_send_exit(s.by.handle, caf::exit_reason::kill);
   for (auto& p : pooled_) caf::anon_send_exit(p.handle, caf::exit_reason::kill);
   pooled_.clear();
-  count_active(-static_cast<std::int64_t>(slots_.size()));
   slots_.clear();
+  count_active();
   by_use_.clear();
 }
 
 // ---- passivation
 
 bool active_entities::too_many_active() const {
-  return shared_.awake.load() > static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
+  return shared_.awake.load() + std::ssize(slots_) - counted_ >
+         static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
 }
 
 // Nothing is on its way to it, under way or waiting there, and what it recorded is on disk, from where it is activated again.
@@ -152,11 +165,14 @@ bool active_entities::is_idle(const slot& s) const {
   return last == 0 || last < shared_.journal.durable();
 }
 
+// Most aggregates are never needed again. One that has come back once will probably do so again.
 void active_entities::passivate(place p) {
+  if (auto state = std::exchange(p->by.gauge->state, {}); state.has_returned && make_room_in(cached_))
+    cached_.emplace(p->id, std::move(state));
   if (pooled_.size() < pooled_max)
     pooled_.push_back(std::move(p->by));
   else
-    owner_.send(p->by.handle, retire{});
+    caf::anon_send(p->by.handle, retire{});
   forget(p);
 }
 
@@ -166,18 +182,19 @@ void active_entities::sweep() {
   while (!by_use_.empty()) {
     const auto longest_unused = by_use_.begin();
     const auto may_stay = too_many_active() ? unused_under_pressure : shared_.settings.idle;
-    if (longest_unused->state != slot_state::active || longest_unused->used_ms > now - may_stay.count()) return;
+    if (longest_unused->state != slot_state::active || longest_unused->used_ms > now - may_stay.count()) break;
     if (is_idle(*longest_unused))
       passivate(longest_unused);
     else
       touch(longest_unused);
   }
+  count_active();
+  if (by_use_.empty()) cached_ = decltype(cached_)();
 }
 
 // Two for each that is activated: the number shrinks even if some cannot be passivated.
 void active_entities::make_room() {
-  if (!too_many_active()) return;
-  for (int looked = 0; looked < 2 && by_use_.size() > 1; ++looked) {
+  for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) {
     const auto longest_unused = by_use_.begin();
     if (is_idle(*longest_unused))
       passivate(longest_unused);

@@ -4,11 +4,11 @@
 // Owned by the partition supervisor, whose thread runs all of this.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <list>
 #include <memory>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "actors/entity/entity.hpp"
@@ -73,7 +73,9 @@ class active_entities {
   void touch(place p);
   void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
   void forget(place p);
-  void count_active(std::int64_t more);
+  void count_active();
+  template <class Map>
+  bool make_room_in(Map& cache) const;
   bool too_many_active() const;
   bool is_idle(const slot& s) const;
   void passivate(place p);
@@ -83,10 +85,14 @@ class active_entities {
   services& shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::list<slot> by_use_;                                     // least recently used first
-  std::unordered_map<std::uint64_t, place> slots_;             // by number
-  std::unordered_map<std::string, std::uint64_t> ids_by_key_;  // of active ones whose key may not be in the index yet
-  std::unordered_map<std::string, std::uint64_t> stored_ids_;  // as the index had them; a key keeps its number
+  std::list<slot> by_use_;                                 // least recently used first
+  boost::unordered_flat_map<std::uint64_t, place> slots_;  // by number
+  boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>
+      ids_by_key_;  // of active ones whose key may not be in the index yet
+  boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>
+      stored_ids_;                                                    // as the index had them; a key keeps its number
+  boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
+  std::int64_t counted_ = 0;                                          // slots, as the node's figures have them
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };

@@ -17,12 +17,6 @@ struct caught_up {  // to an entity that waits for reference data
 };
 constexpr milliseconds look_whether_over_every{100};
 
-std::vector<value> concatenated(const std::vector<value>& a, const std::vector<value>& b) {
-  auto all = a;
-  all.insert(all.end(), b.begin(), b.end());
-  return all;
-}
-
 }  // namespace
 
 }  // namespace crema::actors
@@ -36,7 +30,12 @@ entity::entity(caf::actor_config& cfg, services& shared, identity who, caf::acto
     : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {}
 
 caf::behavior entity::make_behavior() {
-  return {
+  return handle(
+      [this](become_aggregate& m) {
+        become(m);
+        receive(std::move(m.first));
+        show_progress();
+      },
       [this](delivery_ptr& d) {
         receive(std::move(d));
         show_progress();
@@ -49,18 +48,11 @@ caf::behavior entity::make_behavior() {
         on_seen(*seen);
         show_progress();
       },
-      [this](go_on) { go_on_with_slowed(); },
-      [this](const caught_up& c) { on_caught_up(c.why_not); },
-      [this](become_aggregate& m, delivery_ptr& d) {
-        become(m);
-        receive(std::move(d));
-        show_progress();
-      },
+      [this](go_on) { go_on_with_slowed(); }, [this](const caught_up& c) { on_caught_up(c.why_not); },
       [this](retire) {
         ending_ = true;
         quit();
-      },
-  };
+      });
 }
 
 void entity::on_exit() {
@@ -109,9 +101,6 @@ void entity::handle_backlog() {
 void entity::become(become_aggregate& next) {
   who_.id = next.id;
   who_.key = std::move(next.key);
-  state_ = {};
-  version_ = last_sequence_ = 0;
-  archived_ = loaded_ = false;
 }
 
 void entity::show_progress() {
@@ -119,29 +108,29 @@ void entity::show_progress() {
 }
 
 void entity::load() {
-  loaded_ = true;
-  state_ = value(*declaration().state, declaration().state->make());
-  if (who_.id > shared_.contexts[declaration().index].last_recorded.load()) return;  // new: there is nothing to read
+  state_.fields = value::defaults_of(*declaration().state);
+  if (!shared_.contexts[declaration().index].recorded.may_have(who_.id)) return;  // new: there is nothing to read
   const auto now = shared_.store.read();
   const auto read = [&](collection_ref from) {
     const auto bytes = now->get(storage::table::state, storage::row_key(from, who_.id));
     if (!bytes) return false;
     auto row = storage::decode_row(*declaration().state, who_.id, *bytes);
-    state_ = std::move(row.row);
-    version_ = row.version;
-    last_sequence_ = storage::decode_row_header(*bytes).sequence;
+    state_.fields = std::move(row.row);
+    state_.version = row.version;
+    state_.last_sequence = storage::decode_row_header(*bytes).sequence;
+    state_.has_returned = true;
     return true;
   };
   if (read({false, declaration().index})) return;
-  if (declaration().archived && read(storage::archive_of(declaration().index))) archived_ = true;
+  if (declaration().archived && read(storage::archive_of(declaration().index))) state_.archived = true;
 }
 
 void entity::begin(delivery_ptr d) {
   own_span_ = d->trace;
-  own_span_.span_id = shared_.spans.new_id();
+  own_span_.span_id = span_recorder::new_id(random_);
   began_us_ = shared_.time.steady_us();
   record_wait(*d);
-  if (!loaded_) {
+  if (!state_.fields) {
     try {
       load();
     } catch (const std::exception& e) {
@@ -230,13 +219,13 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.kind != delivery_kind::request) return std::nullopt;
   if (!d.creates && !exists())
     return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
-  if (d.expected_version && *d.expected_version != version_)
+  if (d.expected_version && *d.expected_version != state_.version)
     return rejection{rejection_kind::stale,
-                     "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(version_) +
+                     "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
                          "\". Read it again, then decide.",
                      {},
                      0};
-  if (const auto* f = changed_since(d.read_only, state_.data()))
+  if (const auto* f = changed_since(d.read_only, state_.fields.data()))
     return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
                                                         "' cannot be changed so, and what was sent is not its present value: leave " +
                                                         "it out, or read the " + declaration().resource->singular + " again.");
@@ -256,22 +245,21 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
       return;
     }
   }
-  const auto replies = so_far ? concatenated(so_far->replies, so_far->round) : std::vector<value>{};
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("nobody handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references);
-    auto decided = handler->decide(state_.data(), d->payload.data(), shared_.circumstances(who_.id, exists(), replies, references));
+    const auto g = shared_.circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
+    auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
       await_reference_data(std::move(d));
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
-      if (so_far) so_far->replies = replies;
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
     } else {
-      const bool taken = record(d, *decided, so_far ? so_far->held : tickets{});
+      const bool taken = record(d, *decided, so_far ? std::move(so_far->held) : tickets{}, g.now);
       record_handled(*d, !taken, taken ? std::string_view() : name_of(rejection_kind::overloaded));
     }
   } catch (const std::exception& e) {

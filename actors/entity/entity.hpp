@@ -18,16 +18,27 @@
 
 namespace crema::actors {
 
+/// An aggregate as its row has it.
+struct aggregate_state {
+  value fields;  ///< empty: not loaded
+  std::uint64_t version = 0;
+  std::uint64_t last_sequence = 0;  ///< of its last record with events
+  bool archived = false;
+  bool has_returned = false;  ///< it had a row when it was activated
+};
+
 /// What an entity shows of itself without being asked. Written by it, read by its supervisor: one that has finished all that it was
 /// sent may be passivated without a word.
 struct entity_gauge {
   std::atomic<std::uint64_t> last_appended{0};  ///< sequence of its last record, of whichever aggregate
   std::atomic<std::uint64_t> finished{0};       ///< deliveries taken, while none is under way or waits; set last
+  aggregate_state state;                        ///< the entity's; its supervisor's from its passivation to its next first delivery
 };
 /// supervisor → pooled entity, with its first delivery: from now on it is this aggregate.
 struct become_aggregate {
   std::uint64_t id = 0;
   std::string key;
+  delivery_ptr first;
 };
 /// supervisor → pooled entity: there are enough of you.
 struct retire {};
@@ -61,8 +72,9 @@ class entity : public base_actor {
  private:
   using tickets = std::vector<std::shared_ptr<hold_ticket>>;
 
-  // What a partner was asked, for its span.
+  // What a partner was asked.
   struct question {
+    std::uint64_t ask = 0;  // 0: answered
     std::array<std::uint8_t, 8> span_id{};
     std::string_view what;
     std::uint16_t context = 0;
@@ -72,12 +84,10 @@ class entity : public base_actor {
   // A decision that waits for its partners.
   struct chain {
     delivery_ptr cause;
-    outcome asked;
-    std::vector<value> replies;          // of all rounds
-    tickets held;                        // the partners' steps so far
-    std::vector<std::uint64_t> waiting;  // ask numbers of this round, in order; 0: answered
-    std::vector<question> questions;     // of this round, in the same order
-    std::vector<value> round;            // this round's replies, in order of the asks
+    std::vector<value> if_refused;
+    std::vector<value> replies;       // of all rounds
+    tickets held;                     // the partners' steps so far
+    std::vector<question> questions;  // of this round, whose replies are the last ones
     std::size_t open = 0;
   };
 
@@ -107,23 +117,23 @@ class entity : public base_actor {
   void record_answered(const delivery& asker, const question& q, bool failed, std::string_view note = {});
 
   // entity_chain.cpp
-  void send_asks(delivery_ptr d, outcome o, std::unique_ptr<chain> under_way);
+  void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);
   bool ask_elsewhere(const delivery& asked, const ask_declaration& declared);
   void on_seen(const seen_elsewhere& seen);
-  void on_reply(const ask_reply& r);
+  void on_reply(ask_reply& r);
   void fail_chain(chain& c, const rejection& why);
 
   // entity_record.cpp
-  bool record(const delivery_ptr& d, const outcome& o, const tickets& held);  // false: refused, an outbox is full
+  bool record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at);  // false: refused, an outbox is full
   std::optional<rejection> no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const;
-  void record_refused_chain(const delivery_ptr& d, const outcome& asked, rejection why);
+  void record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   void answer_unchanged(const delivery_ptr& d, const outcome& o);
   void consume_message(const delivery_ptr& d);
   void refuse(const delivery_ptr& d, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
-  bool append(append_request request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written);
-  std::shared_ptr<storage::journal_record> make_record(const delivery& d) const;
-  std::vector<storage::stored_message> messages_of(const delivery& d, const outcome& o, timestamp at) const;
+  bool append(append_request&& request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written);
+  std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
+  void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
   void add_rows(append_request& request, const value& next, std::uint64_t next_version) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
@@ -135,24 +145,22 @@ class entity : public base_actor {
   }
   std::size_t backlog() const noexcept { return obstacle_ ? obstacle_->backlog.size() : 0; }
   std::uint64_t last_appended() const noexcept { return who_.gauge->last_appended.load(std::memory_order_relaxed); }
-  bool exists() const noexcept { return version_ > 0 && !archived_; }
+  bool exists() const noexcept { return state_.version > 0 && !state_.archived; }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 
   // Bytes count here: there is one of these for each awake aggregate.
   services& shared_;
   identity who_;
   const caf::actor supervisor_;
-  value state_;
-  std::uint64_t version_ = 0;
-  std::uint64_t last_sequence_ = 0;  // of its last record with events
-  std::uint64_t taken_ = 0;          // deliveries, of all aggregates that it was
+  aggregate_state& state_ = who_.gauge->state;
+  std::uint64_t taken_ = 0;                      // deliveries, of all aggregates that it was
+  std::uint64_t asks_ = 0;                       // likewise
+  random_source random_{shared_.random.next()};  // of span ids: one for all would move from core to core
   std::unique_ptr<chain> chain_;
   std::unique_ptr<obstacle> obstacle_;
   std::int64_t began_us_ = 0;  // the present handling, whose span is …
   trace_context own_span_;     // … this
-  bool archived_ = false;
-  bool loaded_ = false;
-  bool busy_ = false;  // a chain or a slowed delivery is under way
+  bool busy_ = false;          // a chain or a slowed delivery is under way
   bool ending_ = false;
 };
 

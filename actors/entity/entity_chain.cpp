@@ -6,52 +6,50 @@
 
 namespace crema::actors {
 
-void entity::send_asks(delivery_ptr d, outcome o, std::unique_ptr<chain> under_way) {
+void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way) {
   auto& c = *under_way;
-  const auto now = shared_.time.steady_ms();
-  c.round.assign(o.asks.size(), {});
-  c.waiting.clear();
+  const auto now_us = shared_.time.steady_us();
+  c.replies.resize(c.replies.size() + o.asks.size());
   c.questions.clear();
   c.open = o.asks.size();
-  for (const auto& request : o.asks) {
-    const std::string command(request.command.type().name);
+  for (auto& request : o.asks) {
+    const auto command = request.command.type().name;
     const auto* receiver = shared_.system.receiver_of(request.command.type());
-    if (receiver == nullptr) throw std::logic_error("nobody handles " + command);
+    if (receiver == nullptr) throw std::logic_error("nobody handles " + std::string(command));
     const auto& own = declaration();
     const auto* const declared = own.ask_of(request.command.type());
     if (declared == nullptr)
-      throw std::logic_error("the declaration of '" + own.name + "' does not say that it asks for this: .asks<" + command + ">()");
+      throw std::logic_error("the declaration of '" + own.name + "' does not say that it asks for this: .asks<" + std::string(command) +
+                             ">()");
     auto a = std::make_shared<delivery>();
     a->shared = &shared_;
     a->kind = delivery_kind::ask;
     a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
-    a->payload = request.command;
-    a->undo_command = request.undo;
+    a->payload = std::move(request.command);
+    a->undo_command = std::move(request.undo);
     a->causation = d->causation;
     a->correlation = d->correlation;
     a->trace = own_span_;
-    a->trace.span_id = shared_.spans.new_id();
+    a->trace.span_id = span_recorder::new_id(random_);
     a->compensating = d->compensating;
-    a->deadline_ms = now + shared_.settings.ask_time_limit.count();
+    a->deadline_ms = now_us / 1000 + shared_.settings.ask_time_limit.count();
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
     a->reply_to = this;
-    a->ask = ++shared_.last_ask;
-    c.waiting.push_back(a->ask);
-    c.questions.push_back({a->trace.span_id, a->payload.type().name, receiver->index, a->to.id, shared_.time.steady_us()});
+    a->ask = ++asks_;
+    c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
     if (may_be_elsewhere && ask_elsewhere(*a, *declared)) {
       a->acknowledged = true;  // it goes to nobody
       continue;
     }
     if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
-      send(bulkhead, delivery_ptr(std::move(a)));
+      caf::anon_send(bulkhead, delivery_ptr(std::move(a)));
     else
       shared_.dispatcher.deliver(std::move(a));
   }
-  o.asks.clear();
-  c.asked = std::move(o);
+  c.if_refused = std::move(o.if_refused);
   c.cause = std::move(d);
   chain_ = std::move(under_way);
   busy_ = true;
@@ -98,14 +96,12 @@ void entity::on_seen(const seen_elsewhere& seen) {
   on_reply(r);
 }
 
-void entity::on_reply(const ask_reply& r) {
+void entity::on_reply(ask_reply& r) {
   if (!chain_) return;  // a late success: its ticket undoes it
-  const auto at = std::find(chain_->waiting.begin(), chain_->waiting.end(), r.ask);
-  if (at == chain_->waiting.end()) return;
-  const auto place = static_cast<std::size_t>(at - chain_->waiting.begin());
-  record_answered(*chain_->cause, chain_->questions[place], r.refused && is_trouble(r.refused->kind),
-                  r.refused ? name_of(r.refused->kind) : std::string_view{});
-  *at = 0;
+  const auto at = std::find_if(chain_->questions.begin(), chain_->questions.end(), [&](const question& q) { return q.ask == r.ask; });
+  if (at == chain_->questions.end()) return;
+  record_answered(*chain_->cause, *at, r.refused && is_trouble(r.refused->kind), r.refused ? name_of(r.refused->kind) : std::string_view{});
+  at->ask = 0;
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
   if (r.refused) {
     const auto failed = std::move(chain_);
@@ -114,7 +110,7 @@ void entity::on_reply(const ask_reply& r) {
     handle_backlog();
     return;
   }
-  chain_->round[place] = r.answer;
+  *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
   if (r.ticket) chain_->held.push_back(r.ticket);
   if (--chain_->open > 0) return;
   auto complete = std::move(chain_);
@@ -125,8 +121,8 @@ void entity::on_reply(const ask_reply& r) {
 
 void entity::fail_chain(chain& c, const rejection& why) {
   c.held.clear();  // what did succeed is undone
-  for (std::size_t i = 0; i < c.waiting.size(); ++i)
-    if (c.waiting[i] != 0) record_answered(*c.cause, c.questions[i], false, "not waited for");
+  for (const auto& q : c.questions)
+    if (q.ask != 0) record_answered(*c.cause, q, false, "not waited for");
   record_handled(*c.cause, is_trouble(why.kind), name_of(why.kind));
   // What must arrive is not consumed by a partner's failure: it comes again, and where that does not help, it is a dead letter. A partner
   // that is switched off or full says nothing about the message.
@@ -135,12 +131,12 @@ void entity::fail_chain(chain& c, const rejection& why) {
     report_failure(std::move(c.cause), why.detail, !out_of_reach);
     return;
   }
-  if (c.asked.if_refused.empty()) {
+  if (c.if_refused.empty()) {
     refuse(c.cause, why);
     return;
   }
   try {
-    record_refused_chain(c.cause, c.asked, why);
+    record_refused_chain(c.cause, std::move(c.if_refused), why);
   } catch (const std::exception& e) {
     if (!must_arrive(*c.cause)) c.cause->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(c.cause), e.what());

@@ -7,13 +7,13 @@
 
 namespace crema::actors {
 
-std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d) const {
+std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, timestamp at) const {
   auto record = std::make_shared<storage::journal_record>();
   auto& r = *record;
   r.partition = who_.guard.where.partition;
-  r.at = shared_.record_time();
+  r.at = at;
   r.subject = self();
-  r.version = version_;
+  r.version = state_.version;
   r.causation = d.causation;
   r.correlation = d.correlation;
   r.trace = own_span_;
@@ -24,8 +24,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d) 
 }
 
 // What the events cause elsewhere, by the declaration's policies and notifications, and the timers that the decision asked for.
-std::vector<storage::stored_message> entity::messages_of(const delivery& d, const outcome& o, timestamp at) const {
-  std::vector<storage::stored_message> all;
+void entity::add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const {
   const auto add = [&](storage::address to, storage::lane where, value payload) -> storage::stored_message& {
     auto& m = all.emplace_back();
     m.ref.where = where;
@@ -60,18 +59,18 @@ std::vector<storage::stored_message> entity::messages_of(const delivery& d, cons
           add({n.context, who_.id, {}}, {n.context, storage::notification_partition}, value::of(std::move(*text)));
   }
   for (const auto& t : o.timers) add(self(), who_.guard.where, t.command).due_ms = shared_.time.wall().ms + t.after.count();
-  return all;
 }
 
 void entity::add_rows(append_request& request, const value& next, std::uint64_t next_version) const {
-  storage::derive_rows(request.derived, {declaration(), who_.id, who_.key, state_, version_, archived_}, next, next_version);
+  storage::derive_rows(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived}, next,
+                       next_version);
 }
 
 // Captures the delivery: where the append is refused, the delivery comes back and is handled by whoever follows.
 void entity::release_answer(append_request& request, const delivery_ptr& d) {
   if (d->kind != delivery_kind::request) return;
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(),
-                                resource = stored_row{who_.id, version_, state_}] {
+                                resource = stored_row{who_.id, state_.version, state_.fields}] {
     auto own = handling;
     own.span_id = {};
     this_node->spans.record({"commit", name_of(*d), d->to.context, d->to.id, own, handling.span_id, appended_us});
@@ -81,11 +80,11 @@ void entity::release_answer(append_request& request, const delivery_ptr& d) {
 }
 
 // Appends; then this actor's own figures and the others follow. False: refused, nothing happened, and this actor is about to end.
-bool entity::append(append_request request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written) {
+bool entity::append(append_request&& request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written) {
   request.guard = who_.guard;
   request.deferrable = d->kind != delivery_kind::request;  // an ask's step waits for its asker's record
   const bool consumes = request.record && !request.record->consumed.empty();
-  shared_.will_record(self());
+  shared_.contexts[declaration().index].recorded.add(who_.id);  // first: who activates it later looks for its row
   written = shared_.journal.append(std::move(request));
   if (!written) {
     ending_ = true;
@@ -100,7 +99,7 @@ bool entity::append(append_request request, const delivery_ptr& d, std::shared_p
 }
 
 value entity::folded(const outcome& o) const {
-  auto next = declaration().state->copy(state_.data());
+  auto next = declaration().state->copy(state_.fields.data());
   storage::fold(declaration(), next.get(), o.events);
   return {*declaration().state, std::move(next)};
 }
@@ -114,19 +113,21 @@ std::optional<rejection> entity::no_room(const delivery& d, const std::vector<st
   return std::nullopt;
 }
 
-bool entity::record(const delivery_ptr& d, const outcome& o, const tickets& held) {
+bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at) {
   if (o.events.empty()) {
     answer_unchanged(d, o);
     return true;
   }
-  const auto next = folded(o);
+  auto next = folded(o);
   append_request request;
-  request.record = make_record(*d);
+  request.record = make_record(*d, at);
   auto& r = *request.record;
-  r.previous = last_sequence_;
-  r.version = version_ + o.events.size();
-  r.events = o.events;
-  r.messages = messages_of(*d, o, r.at);
+  r.previous = state_.last_sequence;
+  r.version = state_.version + o.events.size();
+  for (const auto& t : held)
+    if (!t->messages().empty()) r.messages.reserve(t->messages().size() + 1);
+  add_messages(r.messages, *d, o, r.at);
+  r.events = std::move(o.events);
   for (const auto& t : held) {
     r.confirmed.push_back(t->ref());
     r.messages.insert(r.messages.end(), t->messages().begin(), t->messages().end());
@@ -143,24 +144,20 @@ bool entity::record(const delivery_ptr& d, const outcome& o, const tickets& held
   r.idempotency = d->idempotency;
   add_rows(request, next, r.version);
 
-  const auto before = std::make_tuple(state_, version_);
-  state_ = next;
-  version_ = r.version;
+  state_.fields = std::move(next);
+  state_.version = r.version;
   if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->invalidate(); });
   release_answer(request, d);
   std::shared_ptr<const storage::journal_record> written;
-  if (!append(std::move(request), d, written)) {
-    std::tie(state_, version_) = before;
-    return true;
-  }
-  archived_ = declaration().archived && declaration().archived(state_.data());
-  last_sequence_ = written->sequence;
+  if (!append(std::move(request), d, written)) return true;
+  state_.archived = declaration().archived && declaration().archived(state_.fields.data());
+  state_.last_sequence = written->sequence;
   for (const auto& t : held) t->confirm();
   if (d->kind == delivery_kind::ask) {
-    shared_.holds.enter(self(), written->hold_ref(), d->from);
+    shared_.holds.enter(written->subject, written->hold_ref(), d->from);
     depend_on_own_records(*d);
     ask_reply answer;
-    answer.answer = o.answer ? o.answer : o.events.front();
+    answer.answer = o.answer ? o.answer : written->events.front();
     answer.ticket = std::make_shared<hold_ticket>(shared_, written);
     shared_.dispatcher.reply(*d, std::move(answer));
   } else if (d->kind != delivery_kind::request) {
@@ -171,11 +168,11 @@ bool entity::record(const delivery_ptr& d, const outcome& o, const tickets& held
 }
 
 // A chain that failed but is part of the aggregate's history all the same: recorded for nobody's answer.
-void entity::record_refused_chain(const delivery_ptr& d, const outcome& asked, rejection why) {
+void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
   outcome o;
-  o.events = asked.if_refused;
+  o.events = std::move(events);
   if (must_arrive(*d)) {
-    (void)record(d, o, {});
+    (void)record(d, o, {}, shared_.record_time());
     return;
   }
   auto history = std::make_shared<delivery>();  // it stands in for a caller who gets the refusal instead
@@ -185,7 +182,7 @@ void entity::record_refused_chain(const delivery_ptr& d, const outcome& asked, r
   history->causation = d->causation;
   history->correlation = d->correlation;
   history->trace = d->trace;
-  (void)record(history, o, {});
+  (void)record(history, o, {}, shared_.record_time());
   refuse(d, std::move(why));
 }
 
@@ -208,16 +205,16 @@ void entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   }
   append_request request;
   const bool keep_answer = d->idempotency && exists();
-  if (d->kind != delivery_kind::request || keep_answer || d->replays != 0) request.record = make_record(*d);
+  if (d->kind != delivery_kind::request || keep_answer || d->replays != 0) request.record = make_record(*d, shared_.record_time());
   if (keep_answer) {
     request.record->idempotency = d->idempotency;
-    request.record->previous = last_sequence_;
-    storage::derive_same_row(request.derived, {declaration(), who_.id, who_.key, state_, version_, archived_});
+    request.record->previous = state_.last_sequence;
+    storage::derive_same_row(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived});
   }
   release_answer(request, d);
   std::shared_ptr<const storage::journal_record> written;
   if (!append(std::move(request), d, written)) return;
-  if (keep_answer) last_sequence_ = written->sequence;
+  if (keep_answer) state_.last_sequence = written->sequence;
   if (d->kind != delivery_kind::request) shared_.dispatcher.acknowledge(*d);
 }
 

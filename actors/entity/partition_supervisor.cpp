@@ -51,28 +51,24 @@ caf::behavior partition_supervisor::make_behavior() {
   shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
   open_lane();
   delayed_send(this, sweep_every, sweep_now{});
-  return {
-      [this](delivery_ptr& d) { receive(std::move(d)); },
-      [this](handler_failed& m) { on_handler_failed(m); },
-      [this](const entity_ended& m) {
-        if (const auto id = entities_.ended(m)) restart_later(*id);
-      },
-      [this](barrier_passed) {
-        inbox_.barrier_passed(shared_.journal.durable() - 1);
-        if (admit_requests()) read_lane();
-      },
-      [this](read_more) { read_lane(); },
-      [this](restart_now m) { entities_.restart(m.id); },
-      [this](const undo_again& m) {
-        const auto at = failing_undos_.find(m.ref);
-        if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
-      },
-      [this](sweep_now) {
-        if (inbox_.state() == inbox::phase::live) receive_parked();
-        entities_.sweep();
-        delayed_send(this, sweep_every, sweep_now{});
-      },
-  };
+  return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
+                [this](const entity_ended& m) {
+                  if (const auto id = entities_.ended(m)) restart_later(*id);
+                },
+                [this](barrier_passed) {
+                  inbox_.barrier_passed(shared_.journal.durable() - 1);
+                  if (admit_requests()) read_lane();
+                },
+                [this](read_more) { read_lane(); }, [this](restart_now m) { entities_.restart(m.id); },
+                [this](const undo_again& m) {
+                  const auto at = failing_undos_.find(m.ref);
+                  if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
+                },
+                [this](sweep_now) {
+                  if (inbox_.state() == inbox::phase::live) receive_parked();
+                  entities_.sweep();
+                  delayed_send(this, sweep_every, sweep_now{});
+                });
 }
 
 void partition_supervisor::on_exit() {

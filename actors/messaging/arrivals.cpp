@@ -19,18 +19,16 @@ namespace crema::actors {
 
 caf::behavior arrivals::make_behavior() {
   shared_.journal.after_durable(this, predecessor_is_on_disk{});
-  return {
-      [this](predecessor_is_on_disk) { is_ready_ = true; },
-      [this](const arriving& a) {
-        if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
-        try {
-          take(a);
-        } catch (const decode_error& e) {
-          telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
-                         {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
-        }
-      },
-  };
+  return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
+                [this](const arriving& a) {
+                  if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
+                  try {
+                    take(a);
+                  } catch (const decode_error& e) {
+                    telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
+                                   {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
+                  }
+                });
 }
 
 storage::message_id& arrivals::last_from(shard_id from, std::uint16_t context) {

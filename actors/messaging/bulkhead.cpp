@@ -43,14 +43,11 @@ bulkhead::bulkhead(caf::actor_config& cfg, services& shared, const context_decla
 
 caf::behavior bulkhead::make_behavior() {
   publish();  // what a predecessor showed last is over
-  return {
-      [this](delivery_ptr& d) { receive(std::move(d)); },
-      [this](const ask_reply_ptr& r) { on_reply(*r); },
-      [this](sweep_deadlines) {
-        armed_for_ms_.reset();
-        sweep();
-      },
-  };
+  return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
+                [this](sweep_deadlines) {
+                  armed_for_ms_.reset();
+                  sweep();
+                });
 }
 
 void bulkhead::on_exit() {
@@ -89,7 +86,7 @@ void bulkhead::pass(delivery_ptr d, std::int64_t now) {
     return;
   }
   const auto number = ++numbers_;
-  call c{d->reply_to, d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
+  call c{std::move(d->reply_to), d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
   d->deadline_ms = c.deadline_ms;
   d->ask = number;
   d->reply_to = this;
@@ -101,7 +98,8 @@ void bulkhead::pass(delivery_ptr d, std::int64_t now) {
   shared_.dispatcher.deliver(std::move(d));
 }
 
-void bulkhead::on_reply(ask_reply& r) {
+void bulkhead::on_reply(ask_reply_ptr reply) {
+  auto& r = *reply;
   const auto at = calls_.find(r.ask);
   if (at == calls_.end()) return;  // timed out meanwhile; a success is undone by its ticket
   auto result = call_result::success;
@@ -120,9 +118,8 @@ void bulkhead::on_reply(ask_reply& r) {
     passed_counter_.add();
   }
   auto c = std::move(at->second);
-  auto forwarded = std::make_shared<ask_reply>(std::move(r));
-  forwarded->ask = c.ask;
-  send(c.asker, ask_reply_ptr(std::move(forwarded)));
+  r.ask = c.ask;
+  caf::anon_send(c.asker, std::move(reply));
   finish(at->first, std::move(c), result);
 }
 
@@ -132,7 +129,7 @@ void bulkhead::finish(std::uint64_t number, call c, call_result result) {
   calls_.erase(number);
   breaker_.report(now, result, now - c.began_ms);
   publish();
-  pass_waiting();
+  if (!waiting_.empty()) pass_waiting();
 }
 
 void bulkhead::pass_waiting() {
@@ -193,12 +190,12 @@ void bulkhead::refuse(delivery& d, const std::string& why, std::int64_t retry_af
 // For people who look from outside: health, metrics, /actuator/circuitbreakers.
 void bulkhead::publish() {
   const auto window = breaker_.window();
-  status_.state = breaker_.state();
-  status_.calls = window.calls;
-  status_.window_failed = window.failed;
-  status_.window_slow = window.slow;
-  status_.in_flight = static_cast<std::uint32_t>(calls_.size());
-  status_.queued = static_cast<std::uint32_t>(waiting_.size());
+  status_.state.store(breaker_.state(), std::memory_order_relaxed);
+  status_.calls.store(window.calls, std::memory_order_relaxed);
+  status_.window_failed.store(window.failed, std::memory_order_relaxed);
+  status_.window_slow.store(window.slow, std::memory_order_relaxed);
+  status_.in_flight.store(static_cast<std::uint32_t>(calls_.size()), std::memory_order_relaxed);
+  status_.queued.store(static_cast<std::uint32_t>(waiting_.size()), std::memory_order_relaxed);
   if (breaker_.state() == seen_) return;
   seen_ = breaker_.state();
   if (const auto at_opening = breaker_.at_opening(); seen_ == circuit_state::open)

@@ -2,12 +2,12 @@
 // circuit breaker. Every ask that passes ends in exactly one of reply, refusal, time-out.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include "actors/runtime/base_actor.hpp"
 
@@ -33,7 +33,7 @@ class bulkhead : public base_actor {
 
   void receive(delivery_ptr d);
   void pass(delivery_ptr d, std::int64_t now);
-  void on_reply(ask_reply& r);
+  void on_reply(ask_reply_ptr reply);
   void finish(std::uint64_t number, call c, call_result result);
   void pass_waiting();
   void sweep();
@@ -47,7 +47,7 @@ class bulkhead : public base_actor {
   circuit_breaker breaker_;
   circuit_state seen_ = circuit_state::closed;
   std::string last_error_;  // of a call that failed
-  std::unordered_map<std::uint64_t, call> calls_;
+  boost::unordered_flat_map<std::uint64_t, call> calls_;
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;
   std::deque<delivery_ptr> waiting_;
   std::uint64_t numbers_ = 0;

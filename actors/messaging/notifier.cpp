@@ -6,6 +6,7 @@
 
 #include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/text_appender.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -85,34 +86,32 @@ caf::behavior notifier::make_behavior() {
   home_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
   inbox_.open();
   pass_barrier();
-  return {
-      [this](const stored_message_ptr& m) { receive(m); },
-      [this](lane_open) {
-        inbox_.barrier_passed(shared_.journal.durable() - 1);
-        go_on();
-      },
-      [this](const posted& m) {
-        on_done(m.number, m.report);
-        go_on();
-      },
-      [this](read_further) { go_on(); },
-      [this](try_again m) {
-        if (wakes_at_ms_ == m.due_ms) wakes_at_ms_.reset();
-        go_on();
-      },
-      [this](const consumed& m) {
-        for (const auto& ref : m.refs) {
-          in_hand_.erase(ref);
-          shared_.failed.forget(ref);
-        }
-        if (m.delivered) consuming_ = false;
-        consume_delivered();
-      },
-      [this](on_disk_now) {
-        waits_for_disk_ = false;
-        go_on();
-      },
-  };
+  return handle([this](const stored_message_ptr& m) { receive(m); },
+                [this](lane_open) {
+                  inbox_.barrier_passed(shared_.journal.durable() - 1);
+                  go_on();
+                },
+                [this](const posted& m) {
+                  on_done(m.number, m.report);
+                  go_on();
+                },
+                [this](read_further) { go_on(); },
+                [this](try_again m) {
+                  if (wakes_at_ms_ == m.due_ms) wakes_at_ms_.reset();
+                  go_on();
+                },
+                [this](const consumed& m) {
+                  for (const auto& ref : m.refs) {
+                    in_hand_.erase(ref);
+                    shared_.failed.forget(ref);
+                  }
+                  if (m.delivered) consuming_ = false;
+                  consume_delivered();
+                },
+                [this](on_disk_now) {
+                  waits_for_disk_ = false;
+                  go_on();
+                });
 }
 
 void notifier::on_exit() {
@@ -183,6 +182,7 @@ void notifier::send_ready() {
 // A receiver that has rested is tried again; never with so many at a time that the others would wait for it.
 bool notifier::send_again() {
   if (again_in_flight_ >= std::max(1U, shared_.settings.notify_concurrent_max / 2)) return false;
+  if (!failing_.next_due_ms()) return false;
   auto due = failing_.take_due(shared_.time.steady_ms());
   if (!due) return false;
   if (auto message = read_again(due->second.ref))
@@ -248,9 +248,10 @@ void notifier::post(letter l) {
   l.began_us = shared_.time.steady_us();
   if (l.again) ++again_in_flight_;
   const auto& id = l.message->known_as();
-  outgoing_notification out{
-      *l.message->payload.as<notification>(),
-      shared_.system.name + "-" + shared_.history + "-" + std::to_string(id.sequence) + "-" + std::to_string(id.index), l.span};
+  outgoing_notification out{*l.message->payload.as<notification>(), {}, l.span};
+  text_appender name(out.id);
+  name.append(shared_.system.name).append("-").append(shared_.history).append("-");
+  name.append_number(id.sequence).append("-").append_number(id.index).flush();
   in_flight_.emplace(number, std::move(l));
   sink_->deliver(std::move(out), [to = home_, number](delivery_report r) { to->tell({number, std::move(r)}); });
 }
@@ -360,8 +361,8 @@ void notifier::consume_delivered() {
 
 void notifier::show_figures() {
   auto& shown = shared_.contexts[context_.index];
-  shown.failing_receivers = failing_.count();
-  shown.waiting_for_receivers = failing_.waiting();
+  shown.failing_receivers.store(failing_.count(), std::memory_order_relaxed);
+  shown.waiting_for_receivers.store(failing_.waiting(), std::memory_order_relaxed);
 }
 
 }  // namespace crema::actors

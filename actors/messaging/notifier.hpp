@@ -6,11 +6,11 @@
 // the dead letters.
 #pragma once
 
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -73,8 +73,8 @@ class notifier : public base_actor {
   failing_receivers failing_;
   std::unordered_map<std::uint64_t, letter> in_flight_;
   std::size_t again_in_flight_ = 0;
-  std::vector<storage::outbox_ref> delivered_;  // not yet consumed in the journal
-  std::set<storage::outbox_ref> in_hand_;       // in flight, waiting for a receiver to recover, or not consumed on disk yet
+  std::vector<storage::outbox_ref> delivered_;              // not yet consumed in the journal
+  boost::unordered_flat_set<storage::outbox_ref> in_hand_;  // in flight, waiting for a receiver to recover, or not consumed on disk yet
   std::uint64_t numbers_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;
   bool waits_for_disk_ = false, consuming_ = false;

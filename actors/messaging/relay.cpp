@@ -32,18 +32,16 @@ relay::relay(caf::actor_config& cfg, services& shared, fence guard)
 caf::behavior relay::make_behavior() {
   shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));  // before the barrier: what comes behind it finds somebody
   wait_for_disk();
-  return {
-      [this](more_leaves) { wait_for_disk(); },
-      [this](lane_is_on_disk) {
-        waits_for_disk_ = false;
-        if (std::exchange(has_more_, false)) wait_for_disk();
-        send_next();
-      },
-      [this](const batch_receipt& r) { take_receipt(r); },
-      [this](const look_for_receipt& m) {
-        if (under_way_ && under_way_->what.last == m.of) send_now();
-      },
-  };
+  return handle([this](more_leaves) { wait_for_disk(); },
+                [this](lane_is_on_disk) {
+                  waits_for_disk_ = false;
+                  if (std::exchange(has_more_, false)) wait_for_disk();
+                  send_next();
+                },
+                [this](const batch_receipt& r) { take_receipt(r); },
+                [this](const look_for_receipt& m) {
+                  if (under_way_ && under_way_->what.last == m.of) send_now();
+                });
 }
 
 // Nothing leaves that a crash could still undo; and what a predecessor has consumed is gone from disk by then.

@@ -1,72 +1,54 @@
-// What every actor of Crema derives from.
+// What every actor of Crema derives from: CAF's event-based actor, with a shorter way from its mailbox to a handler (docs/adr/0076).
 //
-// CAF itself is not built for the thread sanitizer, which therefore cannot see that a mailbox hands memory over from one thread to
-// the next and would report every message. Under the sanitizer, this class tells it: whatever was done before an enqueue is seen
-// by the actor when it runs, each run sees the one before, and who waits for the end of all actors sees what they did. In other builds it
-// is caf::event_based_actor and nothing else.
+// Streams, receive time-outs and skipped messages do not work here. CAF looks for all of them with each message.
 #pragma once
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
-
-#if defined(__SANITIZE_THREAD__)
-#include <sanitizer/tsan_interface.h>
-#endif
+#include <functional>
+#include <typeinfo>
 
 namespace crema::actors {
-
-#if defined(__SANITIZE_THREAD__)
 
 class base_actor : public caf::event_based_actor {
  public:
   using caf::event_based_actor::enqueue;
   using caf::event_based_actor::event_based_actor;
 
-  void launch(caf::execution_unit* host, bool lazy, bool hide) override {
-    __tsan_release(this);  // what its creator wrote
-    caf::event_based_actor::launch(host, lazy, hide);
+  resume_result resume(caf::execution_unit* host, std::size_t messages_max) override;
+  caf::invoke_message_result consume(caf::mailbox_element& element) override;
+
+#if defined(__SANITIZE_THREAD__)
+  void launch(caf::execution_unit* host, bool lazy, bool hide) override;
+  void enqueue(caf::mailbox_element_ptr element, caf::execution_unit* host) override;
+  bool cleanup(caf::error&& reason, caf::execution_unit* host) override;
+  void on_destroy() override;
+#endif
+
+ protected:
+  /// For make_behavior(). Each handler takes messages of one value, by its type; the most frequent comes first.
+  template <class... Handler>
+  caf::behavior handle(Handler... handlers) {
+    dispatch_ = [handlers...](caf::mailbox_element& element) { return (offer(element, handlers, &Handler::operator()) || ...); };
+    return stay_alive();
   }
-  void enqueue(caf::mailbox_element_ptr element, caf::execution_unit* host) override {
-    __tsan_release(this);
-    caf::event_based_actor::enqueue(std::move(element), host);
+
+ private:
+  // Crema is linked as one program, so a type has one type_info.
+  template <class Handler, class Message>
+  static bool offer(caf::mailbox_element& element, const Handler& to, void (Handler::*)(Message) const) {
+    using typed = caf::mailbox_element_vals<std::decay_t<Message>>;
+    if (&typeid(element) != &typeid(typed)) return false;
+    to(std::get<0>(static_cast<typed&>(element).data()));
+    return true;
   }
-  caf::invoke_message_result consume(caf::mailbox_element& element) override {
-    __tsan_acquire(this);  // it may have come while this run was under way
-    const auto result = caf::event_based_actor::consume(element);
-    __tsan_release(this);  // not only at the run's end: once the mailbox is empty, another thread may run it before this one is back
-    return result;
-  }
-  void initialize() override {
-    caf::event_based_actor::initialize();
-    __tsan_release(this);  // its behavior; the first message may wake it on another thread before this run is over
-  }
-  resume_result resume(caf::execution_unit* host, size_t max_throughput) override {
-    __tsan_acquire(this);
-    const auto result = caf::event_based_actor::resume(host, max_throughput);
-    __tsan_release(this);
-    return result;
-  }
-  bool cleanup(caf::error&& reason, caf::execution_unit* host) override {
-    __tsan_release(this);  // what it wrote in on_exit
-    __tsan_release(&home_system());
-    return caf::event_based_actor::cleanup(std::move(reason), host);
-  }
-  void on_destroy() override {
-    __tsan_acquire(this);  // by whoever drops the last handle
-    caf::event_based_actor::on_destroy();
-  }
+  static caf::behavior stay_alive();
+  caf::mailbox_element_ptr next_message();
+
+  std::function<bool(caf::mailbox_element&)> dispatch_;
 };
 
-inline void await_all_actors(const caf::actor_system& actors) {
-  actors.await_all_actors_done();
-  __tsan_acquire(const_cast<caf::actor_system*>(&actors));
-}
-
-#else
-
-using base_actor = caf::event_based_actor;
-inline void await_all_actors(const caf::actor_system& actors) { actors.await_all_actors_done(); }
-
-#endif
+/// Afterwards the caller sees all that they did.
+void await_all_actors(const caf::actor_system& actors);
 
 }  // namespace crema::actors

@@ -51,10 +51,13 @@ void counted_books::follow(timestamp now) {
 }
 
 bool counted_books::add(const committed_batch_ptr& batch) {
-  const std::lock_guard lock(waiting_mutex_);
-  if (state_ == state::stopped) return false;
-  waiting_.push_back(batch);
-  return waiting_.size() == 1;
+  {
+    const std::lock_guard lock(waiting_mutex_);
+    if (state_ == state::stopped) return false;
+    waiting_.push_back(batch);
+  }
+  if (const std::unique_lock unused(mutex_, std::try_to_lock); unused) catch_up();
+  return !has_news_.exchange(true);
 }
 
 void counted_books::stop() {
@@ -81,10 +84,15 @@ void counted_books::count_record(const storage::journal_record& r) {
   if (r.sequence < position_) return;
   position_ = r.sequence + r.width();
   at_ = r.at;
-  for (const auto& e : r.events) sums_.count(e, r.subject.id, r.at);
+  for (const auto& e : r.events) try {
+      sums_.count(e, r.subject.id, r.at);
+    } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
+      telemetry::log(telemetry::level::error, "the books lack an event that cannot be read", {{"error", why.what()}});
+    }
 }
 
 std::uint64_t counted_books::position() {
+  has_news_ = false;
   const std::lock_guard lock(mutex_);
   catch_up();
   return position_;

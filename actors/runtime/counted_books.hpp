@@ -1,9 +1,10 @@
 // What must agree by the system's declaration, as far as this node has counted it. Thread-safe.
 //
-// Problem: whoever counts each commit wakes up for each commit, which costs more than to count it. Solution: commits gather here, at the
-// price of a pointer, and are counted a few times a second or as soon as somebody looks.
+// The journal's thread counts each commit while its records are still in the processor's cache. It never waits for who looks at the sums:
+// commits then gather here.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -30,7 +31,7 @@ class counted_books {
   /// Everything before gather() was read. From now on a difference is broken once it is as old as the limit: until then it may be one that
   /// a saga of the earlier run settles.
   void follow(timestamp now);
-  /// What was committed just now. True: it is the first that waits to be counted.
+  /// What was committed just now. True: it is the first since position() was asked for.
   bool add(const committed_batch_ptr& batch);
   /// Nobody calls add() any more.
   void stop();
@@ -60,6 +61,7 @@ class counted_books {
   std::uint64_t position_ = 1;
   timestamp at_, began_;  // 0: not yet
 
+  std::atomic<bool> has_news_{false};
   std::mutex waiting_mutex_;
   state state_ = state::stopped;
   std::vector<committed_batch_ptr> waiting_;

@@ -41,7 +41,7 @@ journal::~journal() { stop(); }
 
 std::shared_ptr<const storage::journal_record> journal::append(append_request request) {
   const bool has_record = request.record != nullptr;
-  const auto record = has_record ? std::move(request.record) : std::make_shared<storage::journal_record>();
+  auto record = has_record ? std::move(request.record) : std::make_shared<storage::journal_record>();
   if (has_record) request.derived.body = storage::encode_body(*record);
   bool wake = false;
   {
@@ -63,13 +63,13 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request re
       if (record->held)
         for (auto& m : record->held->messages)
           if (m.causation == 0) m.causation = record->sequence;
-      for (auto& row : request.derived.rows) storage::stamp_row(row.bytes, record->sequence);
       request.derived.record = record;
     }
-    queue_.push_back({std::move(request.derived), std::move(request.on_durable), request.deferrable});
-    depth_.fetch_add(1, std::memory_order_relaxed);
+    for (auto& tell : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(tell), request.deferrable});
+    queue_.steps.push_back(std::move(request.derived));
+    depth_.store(queue_.steps.size(), std::memory_order_relaxed);
     const bool first = !std::exchange(waits_, true), was_urgent = urgent_;
-    urgent_ = urgent_ || !request.deferrable || queue_.size() >= undivided;
+    urgent_ = urgent_ || !request.deferrable || queue_.steps.size() >= undivided;
     if (first) defer_until_ = std::chrono::steady_clock::now() + settings_.linger;
     wake = (first || urgent_ != was_urgent) && std::exchange(sleeps_, false);
   }
@@ -113,11 +113,11 @@ void journal::work() {
   std::unique_lock lock(mutex_);
   for (;;) {
     sleeps_ = true;
-    changed_.wait(lock, [this] { return failed_ || stopping_ || !queue_.empty(); });
+    changed_.wait(lock, [this] { return failed_ || stopping_ || !queue_.steps.empty(); });
     sleeps_ = true;
     changed_.wait_until(lock, defer_until_, [this] { return failed_ || stopping_ || urgent_; });
     sleeps_ = false;
-    if (failed_ || queue_.empty()) return;
+    if (failed_ || queue_.steps.empty()) return;
     if (settings_.batch_wait.count() > 0) changed_.wait_for(lock, settings_.batch_wait, [this] { return stopping_; });
     auto taken = take_queue();
     lock.unlock();
@@ -126,77 +126,56 @@ void journal::work() {
   }
 }
 
-std::vector<journal::queued> journal::take_queue() {
-  const auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.size() / 2));
-  std::vector<queued> taken;
-  if (queue_.size() <= room) {
-    taken.swap(queue_);
-  } else {
-    const auto end = queue_.begin() + static_cast<std::ptrdiff_t>(room);
-    taken.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(end));
-    queue_.erase(queue_.begin(), end);
-  }
-  depth_.fetch_sub(taken.size(), std::memory_order_relaxed);
-  waits_ = urgent_ = !queue_.empty();
+journal::batch journal::take_queue() {
+  const auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.steps.size() / 2));
+  auto taken = std::exchange(queue_, {});
+  const auto leave_rest = [](auto& all, auto first, auto& left) {
+    left.reserve(all.size() + all.size() / 2);
+    left.assign(std::make_move_iterator(first), std::make_move_iterator(all.end()));
+    all.erase(first, all.end());
+  };
+  leave_rest(taken.steps, taken.steps.begin() + static_cast<std::ptrdiff_t>(std::min(room, taken.steps.size())), queue_.steps);
+  leave_rest(taken.waiters, std::partition_point(taken.waiters.begin(), taken.waiters.end(), [&](const auto& w) { return w.step < room; }),
+             queue_.waiters);
+  for (auto& w : queue_.waiters) w.step -= room;
+  depth_.store(queue_.steps.size(), std::memory_order_relaxed);
+  waits_ = urgent_ = !queue_.steps.empty();
   return taken;
 }
 
-void journal::write(std::vector<queued> taken) {
-  batch b;
-  if (gather(taken, b)) commit(b);
-}
-
-bool journal::gather(std::vector<queued>& taken, batch& into) {
-  try {
-    for (auto& q : taken) {
-      if (q.item.record) into.records.push_back(q.item.record);
-      auto& on_durable = q.deferrable ? into.after_answers : into.answers;
-      on_durable.insert(on_durable.end(), std::make_move_iterator(q.on_durable.begin()), std::make_move_iterator(q.on_durable.end()));
-      if (!q.item.record && q.item.rows.empty() && q.item.meta.empty()) continue;
-      into.changes_disk = true;
-      log_.gather(into.changes, std::move(q.item));
-    }
-  } catch (const std::exception& e) {
-    fail(e.what());
-    return false;
-  }
-  taken.clear();
-  return true;
-}
-
 bool journal::pump() {
-  std::vector<queued> taken;
-  {
-    const std::lock_guard lock(mutex_);
-    if (failed_ || queue_.empty()) return false;
-    taken = take_queue();
-  }
+  std::unique_lock lock(mutex_);
+  if (failed_ || queue_.steps.empty()) return false;
+  auto taken = take_queue();
+  lock.unlock();
   write(std::move(taken));
   return true;
 }
 
-void journal::commit(batch& b) {
+void journal::write(batch b) {
   const auto began_us = time_.steady_us();
+  const auto changing =
+      std::count_if(b.steps.begin(), b.steps.end(), [](const auto& s) { return s.record || !s.changes.empty() || !s.meta.empty(); });
   try {
-    if (b.changes_disk)
-      log_.write(b.changes);
-    else if (confirm_ && !b.answers.empty())
+    if (changing > 0)
+      log_.write(b.steps);
+    else if (confirm_ && std::any_of(b.waiters.begin(), b.waiters.end(), [](const auto& w) { return !w.deferrable; }))
       confirm_();
   } catch (const std::exception& e) {
     fail(e.what());
     return;
   }
-  if (b.changes_disk) {
+  if (changing > 0) {
     commit_seconds_.observe(static_cast<double>(time_.steady_us() - began_us) / 1e6);
-    batch_records_.observe(static_cast<double>(b.changes.size()));
+    batch_records_.observe(static_cast<double>(changing));
   }
   publish(b);
 }
 
 void journal::drop_queue() {
-  std::vector<queued> dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
+  batch dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
   const std::lock_guard lock(mutex_);
-  dropped.swap(queue_);
+  std::swap(dropped, queue_);
   depth_.store(0, std::memory_order_relaxed);
 }
 
@@ -216,12 +195,15 @@ void journal::fail(const std::string& why) {
 void journal::publish(batch& b) {
   const auto done = std::make_shared<committed_batch>();
   done->previous = durable_.load();
-  done->records = std::move(b.records);
+  done->records.reserve(b.steps.size());
+  for (auto& s : b.steps)
+    if (s.record) done->records.push_back(std::move(s.record));
   done->next = done->records.empty() ? done->previous : done->records.back()->sequence + done->records.back()->width();
   durable_.store(done->next, std::memory_order_release);
 
-  for (const auto& release : b.answers) release();
-  for (const auto& release : b.after_answers) release();
+  for (const bool deferrable : {false, true})
+    for (const auto& w : b.waiters)
+      if (w.deferrable == deferrable) w.tell();
   if (done->records.empty()) return;
   const std::lock_guard lock(listeners_mutex_);
   for (const auto& [id, tell] : listeners_) tell(done);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <atomic>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 #include <chrono>
@@ -106,40 +107,36 @@ class journal {
   void drop_queue();
 
  private:
-  struct queued {
-    storage::commit_item item;
-    std::vector<durable_callback> on_durable;
-    bool deferrable;
-  };
-  // Steps that go into one commit, and what follows from it.
+  // Steps in the order of the log.
   struct batch {
-    storage::journal_writer::batch changes;
-    bool changes_disk = false;
-    std::vector<std::shared_ptr<const storage::journal_record>> records;
-    std::vector<durable_callback> answers, after_answers;
+    struct waiter {
+      std::size_t step;
+      durable_callback tell;
+      bool deferrable;
+    };
+    std::vector<storage::commit_item> steps;
+    std::vector<waiter> waiters;
   };
   void work();
-  std::vector<queued> take_queue();  ///< under the lock; the next batch
-  void write(std::vector<queued> taken);
-  bool gather(std::vector<queued>& taken, batch& into);
-  void commit(batch& b);
+  batch take_queue();  ///< under the lock
+  void write(batch b);
   void publish(batch& b);
   void fail(const std::string& why);
 
   const runtime_settings& settings_;
   const clock& time_;
   storage::journal_writer log_;
-  std::mutex mutex_;
+  alignas(64) std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<queued> queue_;
+  batch queue_;
   bool sleeps_ = false;                                // the thread does
   bool waits_ = false, urgent_ = false;                // steps for the next batch; one that is not deferrable, or many
   std::chrono::steady_clock::time_point defer_until_;  // where none is urgent
-  std::map<storage::lane, std::uint64_t> epochs_;
+  boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
   std::uint64_t next_sequence_;
   bool stopping_ = false;
-  std::atomic<std::uint64_t> durable_;
   std::atomic<std::size_t> depth_{0};
+  alignas(64) std::atomic<std::uint64_t> durable_;  // read by all, and apart from what each append writes
   std::atomic<bool> failed_{false}, running_{false};
   std::function<void(const std::string&)> on_failure_;
   std::function<void()> confirm_;

@@ -41,7 +41,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
   for (const auto& c : declared.contexts) {
     auto& status = contexts[c.index];
     status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.index)).value_or(0);
-    status.last_recorded = status.last_id.load();
+    status.recorded.add_all_up_to(status.last_id);
     status.awake_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
     status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);
     const auto known = s.contexts.find(c.name);

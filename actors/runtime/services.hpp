@@ -40,7 +40,7 @@ struct services {
   actors::journal& journal;
   telemetry::metrics& metrics;
   fault_board& faults;
-  random_source random;
+  alignas(64) random_source random;
   read_elsewhere read;  ///< set before any actor runs, as the next three
   std::function<void(const message_batch&)> send_to_shard;
   const storage::homes* homes = nullptr;
@@ -57,10 +57,10 @@ struct services {
   scrub_status scrub;
   counted_books books;
   std::atomic<bool> closing{false};
-  std::atomic<std::int64_t> awake{0};
-  std::atomic<std::int64_t> in_flight{0};  ///< requests of the front door
-  std::atomic<std::uint64_t> last_ask{0};
-  telemetry::counter rejected_messages;
+  // What is written with each order has a cache line to itself.
+  alignas(64) std::atomic<std::int64_t> awake{0};
+  alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests of the front door
+  alignas(64) telemetry::counter rejected_messages;
 
   // Last: a delivery that dies with them still counts above.
   span_recorder spans;
@@ -107,11 +107,6 @@ struct services {
     auto before = last.load();
     while (!last.compare_exchange_weak(before, next_number(before, settings.place))) {}
     return next_number(before, settings.place);
-  }
-  /// Before the first record of an aggregate is appended: whoever activates it later looks for its row.
-  void will_record(const storage::address& a) noexcept {
-    auto& last = contexts[a.context].last_recorded;
-    for (auto seen = last.load(); seen < a.id && !last.compare_exchange_weak(seen, a.id);) {}
   }
 
  private:

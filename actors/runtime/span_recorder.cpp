@@ -1,12 +1,11 @@
 #include "actors/runtime/span_recorder.hpp"
 
+#include <bit>
+
 namespace crema::actors {
 
-std::array<std::uint8_t, 8> span_recorder::new_id() noexcept {
-  std::array<std::uint8_t, 8> id;
-  const auto n = random_.next() | 1U;  // all zero is not a span id
-  for (std::size_t i = 0; i < 8; ++i) id[i] = static_cast<std::uint8_t>(n >> (8 * i));
-  return id;
+std::array<std::uint8_t, 8> span_recorder::new_id(random_source& from) noexcept {
+  return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
 }
 
 void span_recorder::record(const ended_span& ended) {

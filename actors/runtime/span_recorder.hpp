@@ -32,7 +32,8 @@ class span_recorder {
   span_recorder(const system_declaration& system, const clock& time, random_source& random, telemetry::trace_ring& ring)
       : system_(system), time_(time), random_(random), ring_(ring) {}
 
-  std::array<std::uint8_t, 8> new_id() noexcept;
+  std::array<std::uint8_t, 8> new_id() noexcept { return new_id(random_); }
+  static std::array<std::uint8_t, 8> new_id(random_source& from) noexcept;
   void record(const ended_span& s);
   /// An injected fault struck a delivery to `who` that carries `what`, in the span `at`. Always kept.
   void mark_fault(std::string_view what, const storage::address& who, const trace_context& at, std::uint64_t fault);

@@ -13,6 +13,7 @@
 
 #include "actors/runtime/circuit_breaker.hpp"
 #include "behaviors/core/field.hpp"
+#include "storage/tables/used_numbers.hpp"
 
 namespace crema::actors {
 
@@ -63,7 +64,7 @@ struct context_status {
   std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< … and what waits until the receiver is tried again
   std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet
   std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
-  std::atomic<std::uint64_t> last_recorded{0};          ///< no aggregate with a higher number has recorded anything
+  storage::used_numbers recorded;                       ///< aggregates that have recorded something
   bulkhead_status bulkhead;
 
   std::int64_t all_waiting() const noexcept {

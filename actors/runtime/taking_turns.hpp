@@ -51,9 +51,15 @@ class taking_turns : public caf::policy::unprofiled {
     std::vector<worker_data*> sleepers;  // not called yet; the last to fall asleep is called first
   };
 
+  // CAF comes here with all that is sent without a sender, also by an actor.
   template <class Coordinator>
   void central_enqueue(Coordinator* self, caf::resumable* job) {
-    auto& all = d(self);
+    if (running_for == &d(self) && running->next == nullptr)
+      running->next = job;
+    else
+      share(d(self), job);
+  }
+  static void share(coordinator_data& all, caf::resumable* job) {
     worker_data* sleeper = nullptr;
     {
       const std::lock_guard lock(all.mutex);
@@ -68,27 +74,25 @@ class taking_turns : public caf::policy::unprofiled {
   }
   template <class Worker>
   void external_enqueue(Worker* self, caf::resumable* job) {
-    central_enqueue(self->parent(), job);
+    share(d(self->parent()), job);
   }
   template <class Worker>
   void internal_enqueue(Worker* self, caf::resumable* job) {
-    auto& own = d(self);
-    if (own.next == nullptr)
-      own.next = job;
-    else
-      central_enqueue(self->parent(), job);
+    central_enqueue(self->parent(), job);
   }
   template <class Worker>
   void resume_job_later(Worker* self, caf::resumable* job) {
     // Whom it has woken does not wait for its next hundred messages.
-    if (auto* const woken = std::exchange(d(self).next, nullptr)) central_enqueue(self->parent(), woken);
-    central_enqueue(self->parent(), job);
+    if (auto* const woken = std::exchange(d(self).next, nullptr)) share(d(self->parent()), woken);
+    share(d(self->parent()), job);
   }
 
   template <class Worker>
   caf::resumable* dequeue(Worker* self) {
     auto& own = d(self);
     auto& all = d(self->parent());
+    running = &own;
+    running_for = &all;
     std::unique_lock lock(all.mutex);
     if (own.next != nullptr && all.queue.empty()) return std::exchange(own.next, nullptr);
     if (own.next != nullptr) all.queue.push_back(std::exchange(own.next, nullptr));
@@ -117,6 +121,11 @@ class taking_turns : public caf::policy::unprofiled {
     for (auto jobs = take(); !jobs.empty(); jobs = take())
       for (auto* const job : jobs) use(job);
   }
+
+ private:
+  // The worker of this thread, if it is one. A process may have several schedulers.
+  static inline thread_local worker_data* running = nullptr;
+  static inline thread_local const coordinator_data* running_for = nullptr;
 };
 
 using scheduler = caf::scheduler::coordinator<taking_turns>;

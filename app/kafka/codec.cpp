@@ -45,10 +45,10 @@ result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entri
   return rejection{rejection_kind::malformed, out.get<std::string>(), {}, 0};
 }
 
-std::string encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body) {
+encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body) {
   tree out;
-  if (crema_kafka_encode(&tree_access, api, version, correlation, const_cast<tree*>(&body), &out))
-    return std::move(out.get_ref<std::string&>());
+  if (const auto made = crema_kafka_encode(&tree_access, api, version, correlation, const_cast<tree*>(&body), &out); made.size > 0)
+    return {{made.data, [size = made.size](const char* data) { crema_kafka_free(data, size); }}, made.size};
   throw std::logic_error("Kafka's response " + std::to_string(api) + " in version " + std::to_string(version) + ": " +
                          out.get<std::string>());
 }

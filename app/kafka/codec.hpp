@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -19,8 +20,13 @@ std::uint32_t read_big_endian(std::string_view bytes) noexcept;
 enum class message_kind : std::uint8_t { request, subscription, assignment };
 /// A request comes without its size, and gets the `client_id` of its header. `entries_max`: of all its lists together.
 result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entries_max);
+/// Bytes that the crate has made: the answer to a fetch is too large to be copied once more.
+struct encoded_frame {
+  std::shared_ptr<const char> data;
+  std::size_t size = 0;
+};
 /// With size and header. Throws std::logic_error for a field that this version cannot have.
-std::string encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body);
+encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body);
 
 /// Throws std::runtime_error, which says what to do, where the process may not reserve the address space that decode() can ask for.
 void require_address_space();

@@ -90,7 +90,7 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void read_size() {
     if (is_let_in_) close_after(limits().keep_alive_idle_ms);
-    std::string(4, '\0').swap(bytes_);  // and the last answer's memory goes
+    bytes_.resize(4);
     fill(0, &connection::read_request);
   }
 
@@ -110,29 +110,28 @@ class connection : public std::enable_shared_from_this<connection> {
     if (is_let_in_) deadline_.cancel();
     const auto send = [owner = owner_.weak_from_this(), weak = weak_from_this()](reply made) {
       if (const auto all = owner.lock())
-        net::post(all->io, [weak, made = std::move(made)]() mutable {
-          if (const auto self = weak.lock()) self->write(std::move(made));
+        net::post(all->io, [weak, made = std::move(made)] {
+          if (const auto self = weak.lock()) self->write(made);
         });
     };
     owner_.shared.events.post(
         [r = std::make_shared<request>(owner_.shared, client_, send), frame = std::exchange(bytes_, {})] { handle(r, frame); });
   }
 
-  void write(reply made) {
-    if (made.bytes.empty()) return close();
+  void write(const reply& made) {
+    if (made.bytes.size == 0) return close();
     is_let_in_ = is_let_in_ || made.is_let_in;
     if (is_let_in_) close_after(limits().write_timeout_ms);
-    bytes_ = std::move(made.bytes);
-    socket_.async_write(net::buffer(bytes_), [this, self = shared_from_this(), closes = made.closes](const error_code& ec, std::size_t) {
-      ec || closes ? close() : read_size();
-    });
+    socket_.async_write(
+        net::buffer(made.bytes.data.get(), made.bytes.size),
+        [this, self = shared_from_this(), made](const error_code& ec, std::size_t) { ec || made.closes ? close() : read_size(); });
   }
 
   sockets& owner_;
   http::transport socket_;
   http::timer deadline_;
   const std::shared_ptr<client> client_ = std::make_shared<client>();  // the feed's thread has it from the first request on
-  std::string bytes_;                                                  // being read, or written
+  std::string bytes_;                                                  // being read
   bool is_let_in_ = false;
 };
 

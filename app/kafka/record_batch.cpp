@@ -19,7 +19,7 @@ constexpr std::size_t batch_header_bytes = 61, counted_from = 12, checksum_at = 
 class decimal_digits {
  public:
   explicit decimal_digits(std::uint64_t n) : end_(std::to_chars(room_.begin(), room_.end(), n).ptr) {}
-  std::string_view text() const noexcept { return {room_.data(), end_}; }
+  std::string_view text() const noexcept { return {room_.data(), std::min(static_cast<std::size_t>(end_ - room_.data()), room_.size())}; }
 
  private:
   std::array<char, 20> room_;
@@ -41,7 +41,7 @@ struct byte_writer {
     for (; rest >= 0x80; rest >>= 7U) *at++ = static_cast<char>(rest | 0x80U);
     *at++ = static_cast<char>(rest);
   }
-  void raw(std::string_view bytes) noexcept {
+  [[gnu::always_inline]] void raw(std::string_view bytes) noexcept {
     copy_short(at, bytes);
     at += bytes.size();
   }
@@ -62,7 +62,7 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
   value_.clear();
   http::append_event(value_, system, stored);
   const decimal_digits key(stored.id), position(stored.offset), causation(e.causation);
-  const auto traceparent = to_traceparent(stored.trace);
+  const traceparent_text traceparent(stored.trace);
   const auto write = [&](auto& out) {
     const auto pair = [&](std::string_view name, std::string_view text) {
       out.number(std::ssize(name));
@@ -77,7 +77,7 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
     out.number(e.causation != 0 ? 4 : 3);
     pair("type", stored.event.type().name);
     pair("position", position.text());
-    pair("traceparent", traceparent);
+    pair("traceparent", traceparent.whole());
     if (e.causation != 0) pair("causation", causation.text());
   };
   size_counter counted;

@@ -68,7 +68,7 @@ struct client {
 };
 
 struct reply {
-  std::string bytes;
+  encoded_frame bytes;
   bool closes = false;     ///< the connection, after these bytes
   bool is_let_in = false;  ///< the client has proven who it is, or need not
 };

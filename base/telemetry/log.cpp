@@ -1,5 +1,6 @@
 #include "base/telemetry/log.hpp"
 
+#include <fcntl.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/ansicolor_sink.h>
 #include <spdlog/sinks/base_sink.h>
@@ -14,23 +15,26 @@
 #include <memory>
 #include <mutex>
 #include <stdexcept>
+#include <utility>
 #include <vector>
 
 #include "base/telemetry/log_file.hpp"
 #include "base/telemetry/log_queue.hpp"
 #include "behaviors/core/text.hpp"
+#include "behaviors/core/text_appender.hpp"
 
 namespace crema::telemetry {
 
 namespace {
 
-// Lines that wait to be written; at about 450 bytes each this bounds the queue to 8 MB.
+// Lines that wait to be written; at about 200 bytes each this bounds the queue to 4 MB.
 constexpr std::size_t queue_lines_max = 16384;
 constexpr std::chrono::milliseconds gather{50};
 
 constexpr auto text_pattern = "%Y-%m-%d %H:%M:%S.%e %^%-5l%$ %v";
-// The payload is the inside of a JSON object: see json_members.
-constexpr auto json_pattern = R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})";
+constexpr auto json_head_pattern = R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",)";
+
+using viewed_field = std::pair<std::string_view, std::string_view>;
 
 struct logging {
   spdlog::sink_ptr console;
@@ -62,13 +66,21 @@ spdlog::level::level_enum to_spdlog(level l) {
   return spdlog::level::err;
 }
 
-bool stands_for_itself(char c) { return c >= ' ' && c < 0x7F && c != '"' && c != '\\'; }
+constexpr auto stands_for_itself = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = ' '; c < 0x7F; ++c) table[c] = c != '"' && c != '\\';
+  return table;
+}();
+
+std::size_t plain_length(std::string_view s) {
+  return static_cast<std::size_t>(std::find_if_not(s.begin(), s.end(), [](unsigned char c) { return stands_for_itself[c]; }) - s.begin());
+}
 
 // A log line holds bytes that a client chose (a path, a header): whatever they are, one event stays one line of valid UTF-8, and its
 // reader sees what acts on a terminal instead of suffering it.
 void append_escaped(std::string& out, std::string_view s) {
   for (;;) {
-    const auto plain = static_cast<std::size_t>(std::find_if_not(s.begin(), s.end(), stands_for_itself) - s.begin());
+    const auto plain = plain_length(s);
     out.append(s.substr(0, plain));
     s.remove_prefix(plain);
     if (s.empty()) return;
@@ -95,15 +107,18 @@ void append_quoted(std::string& out, std::string_view s) {
 template <class Fields>
 std::string json_members(std::string_view message, const Fields& fields) {
   std::string out;
-  out.reserve(256);
-  out = "\"message\":";
-  append_quoted(out, message);
+  text_appender line(out);
+  const auto member = [&](std::string_view name, std::string_view value) {
+    line.append("\"").append(name).append("\":\"");
+    plain_length(value) == value.size() ? (void)line.append(value) : append_escaped(line.flush(), value);
+    line.push_back('"');
+  };
+  member("message", message);
   for (const auto& [name, value] : fields) {
-    out += ',';
-    append_quoted(out, name);
-    out += ':';
-    append_quoted(out, value);
+    line.push_back(',');
+    member(name, value);
   }
+  line.flush();
   return out;
 }
 
@@ -163,8 +178,32 @@ spdlog::sink_ptr console_sink() {
   return std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
 }
 
+// The payload is the inside of a JSON object: see json_members. Under load, many lines have the same time and level before it.
+class json_formatter final : public spdlog::formatter {
+ public:
+  void format(const spdlog::details::log_msg& line, spdlog::memory_buf_t& out) override {
+    if (const head_of now{std::chrono::floor<std::chrono::milliseconds>(line.time), line.level}; std::exchange(last_, now) != now) {
+      head_.clear();
+      pattern_.format(line, head_);
+    }
+    out.append(head_);
+    out.append(line.payload);
+    out.append(std::string_view("}\n"));
+  }
+  std::unique_ptr<formatter> clone() const override { return std::make_unique<json_formatter>(); }
+
+ private:
+  using head_of = std::pair<spdlog::log_clock::time_point, spdlog::level::level_enum>;
+  spdlog::pattern_formatter pattern_{json_head_pattern, spdlog::pattern_time_type::utc, ""};
+  head_of last_;
+  spdlog::memory_buf_t head_;
+};
+
 spdlog::sink_ptr with_pattern(spdlog::sink_ptr sink, bool json) {
-  sink->set_formatter(std::make_unique<spdlog::pattern_formatter>(json ? json_pattern : text_pattern, spdlog::pattern_time_type::utc));
+  if (json)
+    sink->set_formatter(std::make_unique<json_formatter>());
+  else
+    sink->set_formatter(std::make_unique<spdlog::pattern_formatter>(text_pattern, spdlog::pattern_time_type::utc));
   return sink;
 }
 
@@ -187,6 +226,12 @@ void open_files(logging& on, const log_settings& settings) {
     on.access_file = make_file(settings, "access.log");
     on.access = on.access_file->sink();
   }
+}
+
+// Left to the system, the lines of half a minute go to the disk at once, and commits wait behind them.
+void write_back(const logging& on) {
+  for (const int file : {STDERR_FILENO, on.file ? on.file->descriptor() : -1, on.access_file ? on.access_file->descriptor() : -1})
+    (void)::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 std::string_view name_of(level l) {
@@ -213,7 +258,7 @@ void start_logging(const log_settings& settings) {
   } catch (const std::exception& e) {  // spdlog_ex, filesystem_error
     throw std::runtime_error(std::string("The log files cannot be opened: ") + e.what());
   }
-  on->queue = std::make_unique<log_queue>(queue_lines_max, gather);
+  on->queue = std::make_unique<log_queue>(queue_lines_max, gather, [&all = *on] { write_back(all); });
   threshold.store(settings.threshold);
   active.store(on.get());
   all_started().push_back(std::move(on));
@@ -261,24 +306,18 @@ void log(level l, std::string_view message, log_fields fields) {
 void log_access(const access_line& line) {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->access) return;
-  const std::array<std::pair<std::string_view, std::string>, 7> fields{{{"remote", std::string(line.remote)},
-                                                                        {"method", std::string(line.method)},
-                                                                        {"target", std::string(line.target)},
-                                                                        {"status", std::to_string(line.status)},
-                                                                        {"bytes", std::to_string(line.bytes)},
-                                                                        {"micros", std::to_string(line.micros)},
-                                                                        {"traceId", std::string(line.trace_id)}}};
+  const auto status = std::to_string(line.status), bytes = std::to_string(line.bytes), micros = std::to_string(line.micros);
+  const viewed_field fields[] = {{"remote", line.remote}, {"method", line.method}, {"target", line.target},   {"status", status},
+                                 {"bytes", bytes},        {"micros", micros},      {"traceId", line.trace_id}};
   write(*on, on->access, level::info, on->access_json ? json_members("request", fields) : text_line("request", fields));
 }
 
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done) {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr) return done(false);
-  std::string message = "To. ";
-  message += to;
-  message += ' ';
-  message += text;
-  const log_fields fields{{"notificationId", std::string(id)}};
+  std::string message;
+  text_appender(message).append("To. ").append(to).append(" ").append(text).flush();
+  const viewed_field fields[] = {{"notificationId", id}};
   // Written whatever the threshold is: this line is the delivery, not a remark about it.
   const auto for_console = on->console_json ? json_members(message, fields) : text_line(message, fields);
   if (!on->file) return on->queue->add_lasting(on->console, nullptr, message_of(level::info, for_console), std::move(done));

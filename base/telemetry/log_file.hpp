@@ -24,6 +24,8 @@ class log_file {
   bool reopen() noexcept;
   /// False: some of it may not be on disk, and is not tried again. The next line begins on a line of its own.
   bool sync() noexcept;
+  /// -1: it is not open.
+  int descriptor() const noexcept { return open_->stream != nullptr ? ::fileno(open_->stream) : -1; }
 
  private:
   struct state {

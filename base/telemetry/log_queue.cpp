@@ -7,8 +7,8 @@
 
 namespace crema::telemetry {
 
-log_queue::log_queue(std::size_t lines_max, std::chrono::milliseconds gather)
-    : lines_max_(lines_max), gather_(gather), thread_([this] { run(); }) {}
+log_queue::log_queue(std::size_t lines_max, std::chrono::milliseconds gather, std::function<void()> write_back)
+    : lines_max_(lines_max), gather_(gather), write_back_(std::move(write_back)), thread_([this] { run(); }) {}
 
 void log_queue::stop() {
   {
@@ -20,41 +20,51 @@ void log_queue::stop() {
 }
 
 void log_queue::add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& line) {
-  if (!put({to, spdlog::details::log_msg_buffer(line)}, line.level >= spdlog::level::warn))
-    dropped_.fetch_add(1, std::memory_order_relaxed);
+  if (!put(to.get(), line, nullptr)) dropped_.fetch_add(1, std::memory_order_relaxed);
 }
 
 void log_queue::add_lasting(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line,
                             std::function<void(bool)> done) {
-  if (!put({to, spdlog::details::log_msg_buffer(line), file, done}, false)) done(false);
+  if (lasting awaited{to.get(), file, std::move(done)}; !put(to.get(), line, &awaited)) awaited.done(false);
 }
 
 // False: there is no room.
-bool log_queue::put(entry e, bool hurry) {
+bool log_queue::put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, lasting* awaited) {
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
-    if (ending_ || waiting_.size() >= lines_max_) return false;
-    hurry = hurry || waiting_.size() == lines_max_ / 2;
-    wake = waiting_.empty() || (hurry && !urgent_);
+    if (ending_ || waiting_.lines.size() >= lines_max_) return false;
+    const bool hurry = line.level >= spdlog::level::warn || waiting_.lines.size() == lines_max_ / 2;
+    wake = waiting_.lines.empty() || (hurry && !urgent_);
     urgent_ = urgent_ || hurry;
-    waiting_.push_back(std::move(e));
+    waiting_.text.append(line.payload.data(), line.payload.size());
+    waiting_.lines.push_back({to, line.time, line.level, static_cast<std::uint32_t>(line.payload.size())});
+    if (awaited != nullptr) waiting_.awaited.push_back(std::move(*awaited));
   }
   if (wake) wake_.notify_one();
   return true;
 }
 
 void log_queue::run() {
-  std::vector<entry> taken;
+  constexpr std::size_t dirty_bytes_max = 512U << 10U;
+  std::size_t dirty_bytes = 0;
+  round taken;
   std::unique_lock lock(mutex_);
-  while (!ending_ || !waiting_.empty()) {
-    wake_.wait(lock, [this] { return ending_ || !waiting_.empty(); });
+  while (!ending_ || !waiting_.lines.empty()) {
+    wake_.wait(lock, [this] { return ending_ || !waiting_.lines.empty(); });
     wake_.wait_for(lock, gather_, [this] { return ending_ || urgent_; });
     urgent_ = false;
-    taken.swap(waiting_);
+    std::swap(taken, waiting_);
     lock.unlock();
     write(taken);
-    taken.clear();
+    if ((dirty_bytes += taken.text.size()) >= dirty_bytes_max) {
+      dirty_bytes = 0;
+      write_back_();
+    }
+    taken.lines.clear();
+    taken.text.clear();
+    if (taken.text.capacity() > 4 * dirty_bytes_max) taken.text.shrink_to_fit();
+    taken.awaited.clear();
     lock.lock();
   }
 }
@@ -88,19 +98,21 @@ outcome& outcome_of(std::vector<outcome>& all, spdlog::sinks::sink* sink) {
 
 }  // namespace
 
-void log_queue::write(std::vector<entry>& lines) {
+void log_queue::write(const round& taken) {
   std::vector<outcome> outcomes;
-  for (const auto& e : lines) {
-    auto& o = outcome_of(outcomes, e.to.get());
-    if (e.file != nullptr) (o.file = e.file)->begin();
-    if (!succeeds([&] { e.to->log(e.line); })) o.written = false;
+  for (const auto& a : taken.awaited)
+    if (a.file != nullptr) (outcome_of(outcomes, a.to).file = a.file)->begin();
+  const char* text = taken.text.data();
+  for (const auto& e : taken.lines) {
+    auto& o = outcome_of(outcomes, e.to);
+    if (!succeeds([&] { e.to->log({e.at, {}, {}, e.level, {text, e.bytes}}); })) o.written = false;
+    text += e.bytes;
   }
   for (auto& o : outcomes) {
     if (!succeeds([&] { o.sink->flush(); })) o.written = false;
     if (o.file != nullptr && !o.file->sync()) o.written = false;
   }
-  for (auto& e : lines)
-    if (e.done) e.done(outcome_of(outcomes, e.to.get()).written);
+  for (const auto& a : taken.awaited) a.done(outcome_of(outcomes, a.to).written);
 }
 
 }  // namespace crema::telemetry

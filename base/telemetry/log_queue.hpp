@@ -7,7 +7,7 @@
 // an order, that was a tenth of the node's time. Thread-safe.
 #pragma once
 
-#include <spdlog/details/log_msg_buffer.h>
+#include <spdlog/details/log_msg.h>
 #include <spdlog/sinks/sink.h>
 
 #include <atomic>
@@ -26,12 +26,14 @@ namespace crema::telemetry {
 class log_queue {
  public:
   /// `lines_max`: beyond it lines are dropped and counted. `gather`: how long a line below warn may wait.
-  log_queue(std::size_t lines_max, std::chrono::milliseconds gather);
+  /// `write_back` is called by the writing thread after every few hundred KiB.
+  log_queue(
+      std::size_t lines_max, std::chrono::milliseconds gather, std::function<void()> write_back = [] {});
   ~log_queue() { stop(); }
   log_queue(const log_queue&) = delete;
   log_queue& operator=(const log_queue&) = delete;
 
-  /// From warn upwards, it and all lines before it are written at once.
+  /// From warn upwards, it and all lines before it are written at once. The sink outlives the queue.
   void add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& line);
 
   /// `done(true)` when the line is in `file` on disk, `done(false)` where that failed or the queue is full. Called once, here or by the
@@ -45,20 +47,31 @@ class log_queue {
 
  private:
   struct entry {
-    spdlog::sink_ptr to;
-    spdlog::details::log_msg_buffer line;
-    log_file* file = nullptr;
-    std::function<void(bool)> done = nullptr;  // of a line that must last
+    spdlog::sinks::sink* to;
+    spdlog::log_clock::time_point at;
+    spdlog::level::level_enum level;
+    std::uint32_t bytes;
   };
-  bool put(entry e, bool hurry);
+  struct lasting {
+    spdlog::sinks::sink* to;
+    log_file* file;
+    std::function<void(bool)> done;
+  };
+  struct round {
+    std::vector<entry> lines;
+    std::string text;  // of all of them
+    std::vector<lasting> awaited;
+  };
+  bool put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, lasting* awaited);
   void run();
-  static void write(std::vector<entry>& lines);
+  static void write(const round& taken);
 
   const std::size_t lines_max_;
   const std::chrono::milliseconds gather_;
+  const std::function<void()> write_back_;
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::vector<entry> waiting_;
+  round waiting_;
   bool urgent_ = false, ending_ = false;
   std::atomic<std::uint64_t> dropped_{0};
   std::thread thread_;

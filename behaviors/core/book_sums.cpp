@@ -27,12 +27,9 @@ std::uint64_t read_signed(wire::reader& in) { return static_cast<std::uint64_t>(
 }  // namespace
 
 book_sums::book_sums(const system_declaration& system, std::size_t open_max)
-    : declared_(system.books), open_max_(open_max), memory_(std::make_unique<std::pmr::unsynchronized_pool_resource>()) {
-  books_.reserve(declared_.size());  // moved to another place, a book would be copied, and to other memory
-  for (std::size_t i = 0; i < declared_.size(); ++i) {
-    books_.emplace_back(memory_.get());
+    : declared_(system.books), open_max_(open_max), books_(declared_.size()) {
+  for (std::size_t i = 0; i < declared_.size(); ++i)
     for (const auto& e : declared_[i].entries) lines_.push_back({e.event, i, &e});
-  }
   std::stable_sort(lines_.begin(), lines_.end(), [](const line& a, const line& b) { return std::less<>()(a.event, b.event); });
 }
 
@@ -147,10 +144,8 @@ std::string book_sums::encode() const {
 bool book_sums::decode(std::string_view bytes) {
   wire::reader in(bytes);
   if (in.bytes() != names()) return false;
-  std::vector<book> read;
-  read.reserve(declared_.size());
-  for (std::size_t i = 0; i < declared_.size(); ++i) {
-    auto& b = read.emplace_back(memory_.get());
+  std::vector<book> read(declared_.size());
+  for (auto& b : read) {
     b.left = read_signed(in);
     b.right = read_signed(in);
     for (auto n = in.varint(); n > 0; --n) {

@@ -9,8 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <memory_resource>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -62,11 +60,9 @@ class book_sums {
     std::uint64_t sum = 0;
     std::int64_t since_ms = 0;
   };
-  using open_numbers = std::pmr::unordered_map<std::uint64_t, sides>;
   struct book {
-    explicit book(std::pmr::memory_resource* memory) : open(memory) {}
     std::uint64_t left = 0, right = 0;
-    open_numbers open;
+    std::unordered_map<std::uint64_t, sides> open;
     std::vector<group> groups;  // empty until one is needed
   };
   struct line {
@@ -81,8 +77,7 @@ class book_sums {
 
   const std::vector<book_declaration>& declared_;
   const std::size_t open_max_;
-  std::vector<line> lines_;                            // by event
-  std::unique_ptr<std::pmr::memory_resource> memory_;  // most numbers are open for milliseconds: their places are used again
+  std::vector<line> lines_;  // by event
   std::vector<book> books_;
 };
 

@@ -1,6 +1,10 @@
 #include "behaviors/core/codec.hpp"
 
+#include <algorithm>
+#include <bit>
 #include <type_traits>
+
+#include "behaviors/core/text_appender.hpp"
 
 namespace crema {
 
@@ -9,35 +13,25 @@ namespace {
 // Wire kinds: how a reader that does not know a tag skips it. FROZEN.
 enum wire_kind : std::uint64_t { wire_varint = 0, wire_fixed64 = 1, wire_bytes = 2, wire_null = 3 };
 
-// The longest varint has 64 bits in groups of seven.
-constexpr std::size_t varint_bytes_max = 10;
+std::uint64_t little_endian(std::uint64_t v) noexcept { return std::endian::native == std::endian::little ? v : __builtin_bswap64(v); }
 
-std::size_t write_varint(char* to, std::uint64_t v) noexcept {
-  std::size_t n = 0;
-  for (; v >= 0x80; v >>= 7U) to[n++] = static_cast<char>(v | 0x80U);
-  to[n++] = static_cast<char>(v);
-  return n;
-}
-
-// A field's head and the number behind it, in one piece.
-void put_head(std::string& out, std::uint64_t tag, wire_kind kind, std::uint64_t number) {
-  char bytes[2 * varint_bytes_max];
-  auto n = write_varint(bytes, tag << 2U | kind);
-  n += write_varint(bytes + n, number);
-  out.append(bytes, n);
+// A field's head, and the number behind it.
+void put_head(wire::writer& out, std::uint64_t tag, wire_kind kind, std::uint64_t number) {
+  out.varint(tag << 2U | kind);
+  out.varint(number);
 }
 
 // As bytes, so that a reader that does not know the tag skips it.
-void put_decimal(std::string& out, std::uint64_t tag, decimal d) {
-  char bytes[2 * varint_bytes_max];
-  auto n = write_varint(bytes, wire::zigzag(d.whole));
-  n += write_varint(bytes + n, d.millionths);
-  put_head(out, tag, wire_bytes, n);
-  out.append(bytes, n);
+void put_decimal(wire::writer& out, std::uint64_t tag, decimal d) {
+  out.varint(tag << 2U | wire_bytes);
+  out.delimited([&] {
+    out.varint(wire::zigzag(d.whole));
+    out.varint(d.millionths);
+  });
 }
 
 // A non-null default is left out; a nullable field says explicitly that it is set, so null is its default.
-void put_field(std::string& out, std::uint64_t tag, bool nullable, const scalar& s) {
+void put_field(wire::writer& out, std::uint64_t tag, bool nullable, const scalar& s) {
   switch (s.index()) {
     case 1:
       if (const auto i = *std::get_if<std::int64_t>(&s); i != 0 || nullable) put_head(out, tag, wire_varint, wire::zigzag(i));
@@ -50,8 +44,8 @@ void put_field(std::string& out, std::uint64_t tag, bool nullable, const scalar&
       break;
     case 4:
       if (const auto text = *std::get_if<std::string_view>(&s); !text.empty() || nullable) {
-        put_head(out, tag, wire_bytes, text.size());
-        out.append(text);
+        out.varint(tag << 2U | wire_bytes);
+        out.bytes(text);
       }
       break;
     default: break;  // null
@@ -113,18 +107,50 @@ namespace wire {
 
 void put_long_varint(std::string& out, std::uint64_t v) {
   char bytes[varint_bytes_max];
-  out.append(bytes, write_varint(bytes, v));
+  out.append(bytes, static_cast<std::size_t>(write_varint(bytes, v) - bytes));
 }
 
 void put_fixed64(std::string& out, std::uint64_t v) {
-  char bytes[8];
-  for (unsigned i = 0; i < 8; ++i) bytes[i] = static_cast<char>(v >> (8U * i));
-  out.append(bytes, sizeof bytes);
+  v = little_endian(v);
+  out.append(reinterpret_cast<const char*>(&v), sizeof v);
 }
 
 void put_bytes(std::string& out, std::string_view bytes) {
   put_varint(out, bytes.size());
   out.append(bytes);
+}
+
+void writer::fixed64(std::uint64_t v) {
+  v = little_endian(v);
+  std::memcpy(extend(sizeof v), &v, sizeof v);
+}
+
+void writer::raw(std::string_view piece) { copy_short(extend(piece.size()), piece); }
+
+void writer::bytes(std::string_view piece) {
+  char* const first = write_varint(reserve(varint_bytes_max + piece.size()), piece.size());
+  at_ = first + piece.size();
+  copy_short(first, piece);
+}
+
+[[gnu::noinline]] void writer::grow(std::size_t more) {
+  constexpr std::size_t capacity_min = 256;
+  const auto used = size(), capacity = std::max({capacity_min, 2 * used, used + more});
+  auto larger = std::make_unique_for_overwrite<char[]>(capacity);
+  at_ = std::copy(begin_.get(), at_, larger.get());
+  end_ = larger.get() + capacity;
+  begin_ = std::move(larger);
+}
+
+// One byte was left for it, which is mostly enough.
+void writer::put_length_before(std::size_t first) {
+  const auto length = size() - first;
+  if (length >= 0x80) {
+    const auto more = static_cast<std::size_t>(std::bit_width(length) - 1) / 7;
+    extend(more);
+    std::memmove(data() + first + more, data() + first, length);
+  }
+  write_varint(data() + first - 1, length);
 }
 
 void reader::end_too_early() { throw decode_error("the record ends too early"); }
@@ -147,9 +173,9 @@ std::uint64_t reader::long_varint() {
 std::uint64_t reader::fixed64() {
   if (rest_.size() < 8) end_too_early();
   std::uint64_t v = 0;
-  for (std::size_t i = 0; i < 8; ++i) v |= static_cast<std::uint64_t>(static_cast<std::uint8_t>(rest_[i])) << (8 * i);
+  std::memcpy(&v, rest_.data(), sizeof v);
   rest_.remove_prefix(8);
-  return v;
+  return little_endian(v);
 }
 
 void reader::too_long() { throw decode_error("a text is longer than its record"); }
@@ -157,6 +183,12 @@ void reader::too_long() { throw decode_error("a text is longer than its record")
 }  // namespace wire
 
 void encode_fields(const record_type& type, const void* object, std::string& out) {
+  wire::writer fields;
+  encode_fields(type, object, fields);
+  out.append(fields.view());
+}
+
+[[gnu::flatten]] void encode_fields(const record_type& type, const void* object, wire::writer& out) {
   std::uint64_t tag = 0;
   for (const auto& f : type.fields) put_field(out, ++tag, f.nullable, f.get(object));
 }
@@ -181,20 +213,16 @@ value decode_fields(const record_type& type, std::uint16_t version, std::string_
   return {type, std::move(object)};
 }
 
+void encode_value(const value& v, wire::writer& out) {
+  out.bytes(v.type().name);
+  out.varint(v.type().version);
+  out.delimited([&] { encode_fields(v.type(), v.data(), out); });
+}
+
 void encode_value(const value& v, std::string& out) {
-  wire::put_bytes(out, v.type().name);
-  wire::put_varint(out, v.type().version);
-  // Their length stands before the fields, and is known behind them: mostly it takes one byte, for which room is left.
-  const auto begin = out.size();
-  out.push_back('\0');
-  encode_fields(v.type(), v.data(), out);
-  const auto length = out.size() - begin - 1;
-  if (length < 0x80) {
-    out[begin] = static_cast<char>(length);
-  } else {
-    char head[varint_bytes_max];
-    out.replace(begin, 1, head, write_varint(head, length));
-  }
+  wire::writer whole;
+  encode_value(v, whole);
+  out.append(whole.view());
 }
 
 value decode_value(wire::reader& in, const type_catalog& types) {
@@ -210,7 +238,8 @@ value decode_value(wire::reader& in, const type_catalog& types) {
 std::string ordered_key(const scalar& s) {
   std::string key;
   const auto big_endian = [&](std::uint64_t v, unsigned bytes = 8) {
-    for (; bytes > 0; --bytes) key.push_back(static_cast<char>(v >> (8U * (bytes - 1))));
+    v = __builtin_bswap64(little_endian(v));
+    key.append(reinterpret_cast<const char*>(&v) + sizeof v - bytes, bytes);
   };
   constexpr std::uint64_t sign = 1ULL << 63U;
   if (const auto* i = std::get_if<std::int64_t>(&s))

@@ -6,10 +6,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 #include "behaviors/core/value.hpp"
 
@@ -30,6 +32,15 @@ constexpr std::int64_t unzigzag(std::uint64_t v) noexcept {
   return static_cast<std::int64_t>(v >> 1U) ^ -static_cast<std::int64_t>(v & 1U);
 }
 
+/// The longest varint has 64 bits in groups of seven.
+inline constexpr std::size_t varint_bytes_max = 10;
+/// Returns where it ends.
+[[gnu::always_inline]] inline char* write_varint(char* to, std::uint64_t v) noexcept {
+  for (; v >= 0x80; v >>= 7U) *to++ = static_cast<char>(v | 0x80U);
+  *to = static_cast<char>(v);
+  return to + 1;
+}
+
 void put_long_varint(std::string& out, std::uint64_t v);
 inline void put_varint(std::string& out, std::uint64_t v) {
   if (v < 0x80)
@@ -40,20 +51,78 @@ inline void put_varint(std::string& out, std::uint64_t v) {
 void put_fixed64(std::string& out, std::uint64_t v);  // little endian
 void put_bytes(std::string& out, std::string_view bytes);
 
+/// The same pieces into a buffer of its own, for what every order writes: a std::string takes a call for each. Its bytes stay where they
+/// are when it is moved.
+class writer {
+ public:
+  writer() = default;
+  writer(writer&& other) noexcept { *this = std::move(other); }
+  writer& operator=(writer&& other) noexcept {
+    begin_ = std::move(other.begin_);
+    at_ = std::exchange(other.at_, nullptr);
+    end_ = std::exchange(other.end_, nullptr);
+    return *this;
+  }
+
+  /// Room for so many more. Returns where they begin.
+  [[gnu::always_inline]] char* reserve(std::size_t count) {
+    if (count > static_cast<std::size_t>(end_ - at_)) [[unlikely]]
+      grow(count);
+    return at_;
+  }
+  /// So many bytes, which the caller fills.
+  [[gnu::always_inline]] char* extend(std::size_t count) {
+    char* const first = reserve(count);
+    at_ = first + count;
+    return first;
+  }
+  [[gnu::always_inline]] void byte(std::integral auto b) { *extend(1) = static_cast<char>(b); }
+  [[gnu::always_inline]] void varint(std::uint64_t v) { at_ = write_varint(reserve(varint_bytes_max), v); }
+  void fixed64(std::uint64_t v);
+  void raw(std::string_view piece);
+  void bytes(std::string_view piece);  ///< their number comes first
+  /// As bytes(), of what `write()` adds.
+  template <class Write>
+  void delimited(Write write) {
+    byte(0);
+    const auto first = size();
+    write();
+    put_length_before(first);
+  }
+
+  std::size_t size() const noexcept { return static_cast<std::size_t>(at_ - begin_.get()); }
+  bool empty() const noexcept { return size() == 0; }
+  /// All but the first `kept` bytes.
+  void clear(std::size_t kept = 0) noexcept { at_ = begin_.get() + kept; }
+  /// They die with the next piece.
+  char* data() noexcept { return begin_.get(); }
+  std::string_view view() const noexcept { return {begin_.get(), size()}; }
+  std::string str() const { return std::string(view()); }
+
+ private:
+  void grow(std::size_t more);
+  void put_length_before(std::size_t first);
+
+  std::unique_ptr<char[]> begin_;
+  char *at_ = nullptr, *end_ = nullptr;
+};
+
 /// Reads from a view and advances it. Each throws decode_error at the end of the input.
 class reader {
  public:
   explicit reader(std::string_view bytes) : rest_(bytes) {}
-  std::uint64_t varint() { return !rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80 ? byte() : long_varint(); }
+  [[gnu::always_inline]] std::uint64_t varint() {
+    return !rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80 ? byte() : long_varint();
+  }
   std::uint64_t fixed64();
-  std::string_view bytes() { return take(varint()); }  ///< their number comes first
-  std::string_view take(std::uint64_t count) {         ///< so many bytes
+  std::string_view bytes() { return take(varint()); }                  ///< their number comes first
+  [[gnu::always_inline]] std::string_view take(std::uint64_t count) {  ///< so many bytes
     if (count > rest_.size()) too_long();
-    const auto taken = rest_.substr(0, static_cast<std::size_t>(count));
+    const std::string_view taken(rest_.data(), static_cast<std::size_t>(count));
     rest_.remove_prefix(static_cast<std::size_t>(count));
     return taken;
   }
-  std::uint8_t byte() {
+  [[gnu::always_inline]] std::uint8_t byte() {
     if (rest_.empty()) end_too_early();
     const auto b = static_cast<std::uint8_t>(rest_.front());
     rest_.remove_prefix(1);
@@ -73,12 +142,14 @@ class reader {
 }  // namespace wire
 
 /// Appends the fields of `object`, which is a `type`.
+void encode_fields(const record_type& type, const void* object, wire::writer& out);
 void encode_fields(const record_type& type, const void* object, std::string& out);
 
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
 
 /// Type name, version and fields: what a record is without its surroundings.
+void encode_value(const value& v, wire::writer& out);
 void encode_value(const value& v, std::string& out);
 
 /// Types by their persisted names.

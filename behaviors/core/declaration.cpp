@@ -210,6 +210,11 @@ void system_declaration::check() const {
   for (const auto* t : all_types())
     if (!types.insert(t->name).second) mistake("two types are called '" + std::string(t->name) + "'");
 
+  for (const auto* t : all_types())
+    for (const auto& f : t->fields)
+      if (std::any_of(f.name.begin(), f.name.end(), [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
+        mistake("a member of '" + std::string(t->name) + "' has a quote, a backslash or a control character in its name");
+
   std::set<const record_type*> foldable;
   for (const auto& c : contexts)
     for (const auto& h : c.events) {

@@ -61,7 +61,11 @@ enum class text_format : std::uint8_t { any, phone_number, time_zone, currency }
 using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view>;
 
 struct field_spec {
+  // What a codec reads comes first, so that it shares a cache line.
   std::string_view name;
+  std::size_t offset = 0;  ///< of the member in the object, in bytes
+  scalar (*read)(const void* member) = nullptr;
+  void (*write)(void* member, const scalar& value) = nullptr;
   field_kind kind = field_kind::integer;
   text_format format = text_format::any;
   bool nullable = false;   ///< null is a value (std::optional member)
@@ -81,10 +85,6 @@ struct field_spec {
   std::string_view keep_rule;                                           ///< then the sentence goes on: "must " + this
   std::string_view keep_form;                                           ///< texts that are kept, as a regular expression of JSON Schema
   std::string_view example;                                             ///< as JSON text: shown in schemas, and a good body is made of them
-
-  std::size_t offset = 0;  ///< of the member in the object, in bytes
-  scalar (*read)(const void* member) = nullptr;
-  void (*write)(void* member, const scalar& value) = nullptr;
 
   scalar get(const void* object) const { return read(static_cast<const std::byte*>(object) + offset); }
   /// The scalar's alternative matches `kind`; monostate only if nullable.

@@ -72,7 +72,7 @@ void put_date(text_appender& out, std::int64_t yyyymmdd) {
   out.push_back('"');
 }
 
-void put_escaped(std::string& out, char c) {
+[[gnu::noinline]] void put_escaped(std::string& out, char c) {
   switch (c) {
     case '"': out.append("\\\""); return;
     case '\\': out.append("\\\\"); return;
@@ -232,17 +232,19 @@ void append_json_text(std::string& out, std::string_view text) {
   pieces.flush();
 }
 
-void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times) {
-  text_appender pieces(out);
-  bool first = true;
+[[gnu::flatten]] void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first) {
   for (const auto& f : type.fields) {
     if (f.hidden) continue;
-    if (!first) pieces.push_back(',');
-    first = false;
-    put_text(pieces, f.name);
-    pieces.push_back(':');
-    put_scalar(pieces, f, f.get(object), times);
+    is_first ? out.append("\"") : out.append(",\"");
+    is_first = false;
+    out.append(f.name).append("\":");  // a declaration's names need no escapes
+    put_scalar(out, f, f.get(object), times);
   }
+}
+
+void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times) {
+  text_appender pieces(out);
+  append_json_fields(pieces, type, object, times, true);
   pieces.flush();
 }
 

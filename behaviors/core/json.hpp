@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "behaviors/core/result.hpp"
+#include "behaviors/core/text_appender.hpp"
 #include "behaviors/core/value.hpp"
 
 namespace crema {
@@ -39,6 +40,8 @@ std::string to_text(const field_spec& f, const void* object, time_form times = t
 
 /// Appends `"orderId":1,"status":"Made"` — the visible fields in order, without braces; nothing for a type without fields.
 void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times = time_form::basic);
+/// The same behind other members, where `is_first` is false.
+void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first);
 
 /// A record from a JSON object, checked against the field list: unknown and misspelt fields (invalid, with the nearest known name),
 /// wrong types (malformed), limits (invalid), required fields (invalid). A number sent as a text is a number.

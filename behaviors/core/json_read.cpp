@@ -348,7 +348,7 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
   if (!object.is_object()) return rejection{rejection_kind::malformed, "The body must be a JSON object.", {}, 0};
   auto made = type.make();
   std::vector<bool> sent(type.fields.size());
-  for (const auto& [name, j] : object.items()) {
+  for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
     if (std::find(ignored.begin(), ignored.end(), name) != ignored.end()) continue;
     const auto* f = type.find(name);
     if (f == nullptr) {

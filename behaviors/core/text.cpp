@@ -1,6 +1,7 @@
 #include "behaviors/core/text.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 namespace crema {
@@ -61,14 +62,20 @@ std::string_view trimmed(std::string_view text) noexcept {
   return begin == std::string_view::npos ? std::string_view() : text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
 }
 
+void write_hex(char* to, std::string_view bytes) noexcept {
+  static constexpr auto pairs = [] {
+    std::array<std::array<char, 2>, 256> all{};
+    for (std::size_t b = 0; b < all.size(); ++b) all[b] = {hex_digits[b >> 4U], hex_digits[b & 15U]};
+    return all;
+  }();
+#pragma GCC unroll 8
+  for (const char c : bytes) to = std::copy_n(pairs[static_cast<unsigned char>(c)].data(), 2, to);
+}
+
 void append_hex(std::string& out, std::string_view bytes) {
   const auto before = out.size();
   out.resize(before + 2 * bytes.size());
-  char* at = out.data() + before;
-  for (const char c : bytes) {
-    *at++ = hex_digits[static_cast<unsigned char>(c) >> 4U];
-    *at++ = hex_digits[static_cast<unsigned char>(c) & 15U];
-  }
+  write_hex(out.data() + before, bytes);
 }
 
 std::string to_hex(std::string_view bytes) {

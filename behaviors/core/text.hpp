@@ -31,6 +31,7 @@ inline bool take(std::string_view& text, char c) noexcept {
 std::string_view trimmed(std::string_view text) noexcept;
 
 /// Two lower-case hexadecimal digits a byte.
+void write_hex(char* to, std::string_view bytes) noexcept;
 void append_hex(std::string& out, std::string_view bytes);
 std::string to_hex(std::string_view bytes);
 /// 0 to 15, of either case; -1: it is none.

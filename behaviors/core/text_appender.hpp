@@ -11,12 +11,15 @@
 
 namespace crema {
 
-/// Copies without a call where there are up to 16 bytes: as their beginning and their end, which may overlap.
+/// Copies without a call where there are up to 32 bytes: as their beginning and their end, which may overlap.
 [[gnu::always_inline]] inline void copy_short(char* to, std::string_view piece) noexcept {
   const auto size = piece.size();
   const char* const from = piece.data();
-  if (size > 16) {
+  if (size > 32) {
     std::memmove(to, from, size);
+  } else if (size > 16) {
+    std::memcpy(to, from, 16);
+    std::memcpy(to + size - 16, from + size - 16, 16);
   } else if (size >= 8) {
     std::memcpy(to, from, 8);
     std::memcpy(to + size - 8, from + size - 8, 8);

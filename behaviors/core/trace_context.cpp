@@ -10,8 +10,6 @@ namespace crema {
 
 namespace {
 
-constexpr std::size_t traceparent_length = 55;  // 2 + 1 + 32 + 1 + 16 + 1 + 2
-
 std::string_view text_of(std::span<const std::uint8_t> bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
 // The standard allows lower case only.
@@ -37,8 +35,8 @@ bool all_zero(std::span<const std::uint8_t> id) {
 // Version 00 has exactly four parts; a later one may go on after a dash; ff is forbidden.
 bool length_fits(std::uint8_t version, std::string_view header) {
   if (version == 0xFF) return false;
-  if (header.size() == traceparent_length) return true;
-  return version != 0 && header[traceparent_length] == '-';
+  if (header.size() == traceparent_text::length) return true;
+  return version != 0 && header[traceparent_text::length] == '-';
 }
 
 bool is_state_character(char c) { return c == '\t' || (c >= ' ' && c <= '~'); }
@@ -71,18 +69,18 @@ std::shared_ptr<const std::string> parse_tracestate(std::string_view header) {
   return state.empty() ? nullptr : std::make_shared<const std::string>(std::move(state));
 }
 
-std::string to_traceparent(const trace_context& t) {
-  std::string text = "00-";
-  text.reserve(traceparent_length);
-  append_hex(text, text_of(t.trace_id));
-  text.push_back('-');
-  append_hex(text, text_of(t.span_id));
-  text.append(t.sampled ? "-01" : "-00");
-  return text;
+traceparent_text::traceparent_text(const trace_context& t) noexcept {
+  text_.fill('0');
+  text_[2] = text_[35] = text_[52] = '-';
+  write_hex(&text_[3], text_of(t.trace_id));
+  write_hex(&text_[36], text_of(t.span_id));
+  if (t.sampled) text_.back() = '1';
 }
 
+std::string to_traceparent(const trace_context& t) { return std::string(traceparent_text(t).whole()); }
+
 std::optional<trace_context> parse_traceparent(std::string_view header) {
-  if (header.size() < traceparent_length || header[2] != '-' || header[35] != '-' || header[52] != '-') return std::nullopt;
+  if (header.size() < traceparent_text::length || header[2] != '-' || header[35] != '-' || header[52] != '-') return std::nullopt;
   std::array<std::uint8_t, 1> version{}, flags{};
   trace_context t;
   if (!read_hex(header, version) || !read_hex(header.substr(3), t.trace_id) || !read_hex(header.substr(36), t.span_id) ||

@@ -21,6 +21,17 @@ struct trace_context {
 
 /// "00-<32 hex>-<16 hex>-01".
 std::string to_traceparent(const trace_context&);
+/// The same without an allocation.
+class traceparent_text {
+ public:
+  static constexpr std::size_t length = 55;
+  explicit traceparent_text(const trace_context& t) noexcept;
+  std::string_view whole() const noexcept { return {text_.data(), length}; }
+  std::string_view trace_id() const noexcept { return {text_.data() + 3, 32}; }
+
+ private:
+  std::array<char, length> text_;
+};
 /// Reads a traceparent header. Nothing where it is not a valid one.
 std::optional<trace_context> parse_traceparent(std::string_view header);
 /// Reads a tracestate header. Null where there is nothing in it, or it is not one, or longer than 512 bytes: then it need not be carried.

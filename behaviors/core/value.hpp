@@ -26,6 +26,7 @@ struct record_type {
   std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
   std::vector<field_spec> fields;
 
+  std::shared_ptr<const void> defaults;  ///< what make() gives
   std::shared_ptr<void> (*make)() = nullptr;
   std::shared_ptr<void> (*copy)(const void*) = nullptr;
   void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
@@ -41,6 +42,7 @@ const record_type& type_of() {
     if constexpr (requires { T::version; }) t.version = T::version;
     t.fields = T::fields();
     t.make = [] { return std::static_pointer_cast<void>(std::make_shared<T>()); };
+    t.defaults = t.make();
     t.copy = [](const void* p) { return std::static_pointer_cast<void>(std::make_shared<T>(*static_cast<const T*>(p))); };
     if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
       t.upcast = [](std::uint16_t from, void* p) { T::upcast(from, *static_cast<T*>(p)); };
@@ -58,6 +60,9 @@ class value {
   static value of(T object) {
     return value(type_of<T>(), std::make_shared<const T>(std::move(object)));
   }
+
+  /// With each field at its default. It lives as long as its type, so no thread counts references to it.
+  static value defaults_of(const record_type& type) { return {type, {std::shared_ptr<void>(), type.defaults.get()}}; }
 
   explicit operator bool() const noexcept { return data_ != nullptr; }
   const record_type& type() const noexcept { return *type_; }

@@ -9,6 +9,7 @@
 #include "actors/runtime/journal.hpp"
 #include "bench/micro/orders.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/rows.hpp"
 
 namespace {
 
@@ -45,7 +46,7 @@ class journal_on_disk {
     actors::append_request r;
     const auto id = ++last_id_;
     r.record = std::make_shared<storage::journal_record>(bench::record_of_order(id));
-    r.derived.rows.push_back({{false, bench::order_context}, id, storage::encode_row({0, 1}, row_)});
+    storage::put_row(r.derived, {false, bench::order_context}, id, 1, row_);
     r.on_durable.push_back(std::move(when_durable));
     return r;
   }

@@ -1,6 +1,8 @@
 """The processes that are measured: nodes of crema, and the bare server that they are measured against."""
 
 import contextlib
+import os
+import pathlib
 import resource
 import shutil
 import socket
@@ -9,6 +11,11 @@ import subprocess
 import crema
 
 from suite.figures import MeasuredWrongly
+
+
+def processor_s(process):
+    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def listens(port):

@@ -1,7 +1,7 @@
 #include "cluster/host/node_row.hpp"
 
 #include "behaviors/core/codec.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::cluster {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "behaviors/core/codec.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::cluster {
 

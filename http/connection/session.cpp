@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/text_appender.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/message/uri.hpp"
 
@@ -98,17 +99,19 @@ bool session::last_answer() {
 }
 
 void session::append_head(const response& r, framing f) {
-  head_.append("HTTP/1.1 ").append(std::to_string(r.status)).append(" ").append(reason_phrase(r.status)).append("\r\n");
-  head_.append(date_line(request_.now));
-  if (!r.content_type.empty()) head_.append("Content-Type: ").append(r.content_type).append("\r\n");
+  text_appender lines(head_);
+  lines.append("HTTP/1.1 ").append_number(r.status).append(" ").append(reason_phrase(r.status)).append("\r\n");
+  lines.append(date_line(request_.now));
+  if (!r.content_type.empty()) lines.append("Content-Type: ").append(r.content_type).append("\r\n");
   if (f == framing::chunked)
-    head_.append("Transfer-Encoding: chunked\r\n");
+    lines.append("Transfer-Encoding: chunked\r\n");
   else if (f == framing::length && r.status != 204 && r.status != 304)
-    head_.append("Content-Length: ").append(std::to_string(r.content().size())).append("\r\n");
-  if (!r.encoding.empty()) head_.append("Content-Encoding: ").append(r.encoding).append("\r\n");
-  head_.append("traceparent: ").append(to_traceparent(request_.trace)).append("\r\n");
-  if (local_read_lag_ms_) head_.append("Crema-Read: local; lagMs=").append(std::to_string(*local_read_lag_ms_)).append("\r\n");
-  if (!r.tag.empty()) head_.append("ETag: \"").append(r.tag).append("\"\r\n");
+    lines.append("Content-Length: ").append_number(r.content().size()).append("\r\n");
+  if (!r.encoding.empty()) lines.append("Content-Encoding: ").append(r.encoding).append("\r\n");
+  lines.append("traceparent: ").append(traceparent_text(request_.trace).whole()).append("\r\n");
+  if (local_read_lag_ms_) lines.append("Crema-Read: local; lagMs=").append_number(*local_read_lag_ms_).append("\r\n");
+  if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
+  lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
   const auto keeper = read ? engine_->systems.kept_by(route_) : keepers::nobody;
   if (f == framing::length) append_cache_lines(head_, keeper, r.never_changes, engine_->settings.compress_bytes_min > 0);
@@ -229,10 +232,10 @@ void session::account(unsigned status, std::uint64_t bytes) {
   if (status == 401 && tries_to_prove(request_))
     engine_->limiter.charge(client_address(request_, engine_->trusted), refusal_weight - 1, request_.ticks_ms);
   if (engine_->audit) note_for_audit(status);
-  const auto trace = trace_id_text(request_.trace);
   std::string room;
   const auto target = without_searched_values(request_.target, room);
-  telemetry::log_access({request_.remote_address, name_of(request_.verb), target, status, bytes, micros, trace});
+  telemetry::log_access(
+      {request_.remote_address, name_of(request_.verb), target, status, bytes, micros, traceparent_text(request_.trace).trace_id()});
 }
 
 // What changes the node, who signs in and out, and who was not let in.

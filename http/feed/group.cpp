@@ -52,8 +52,7 @@ group_error group::check(const member& who) const {
   if (who.session_ms < settings_.session_ms_min || who.session_ms > settings_.session_ms_max) return group_error::invalid_session_timeout;
   auto bytes = who.client.size() + who.instance.size();
   for (const auto& [name, metadata] : who.protocols) bytes += name.size() + metadata.size();
-  constexpr std::size_t protocols_max = 16;  // clients offer up to three, and an election compares each with all
-  if (bytes > settings_.member_bytes_max || who.protocols.size() > protocols_max) return group_error::policy_violation;
+  if (bytes > settings_.member_bytes_max || who.protocols.size() > settings_.assignors_max) return group_error::policy_violation;
   for (const auto& p : who.protocols) {
     const auto agrees = [&](const session& m) {
       return m.is.id == who.id || (!who.instance.empty() && m.is.instance == who.instance) || m.is.metadata(p.first) != nullptr;

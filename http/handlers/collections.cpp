@@ -3,6 +3,7 @@
 
 #include "behaviors/core/json.hpp"
 #include "behaviors/core/sums.hpp"
+#include "behaviors/core/text_appender.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/permissions.hpp"
 #include "http/identity/claims.hpp"
@@ -253,8 +254,11 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
     result.version = answer.resource.version;
     if (r.verb == method::post) {
       result.status = 201;
-      result.header("Location", url_base + "/" + plan.entry->declared->collection + "/" + std::to_string(answer.resource.id));
+      text_appender line(result.headers);
+      line.append("Location: ").append(url_base).append("/").append(plan.entry->declared->collection).append("/");
+      line.append_number(answer.resource.id).append("\r\n").flush();
     }
+    result.body.reserve(500);
     append_resource(result.body, *plan.entry, url_base, answer.resource, asked_times(r.accept));
   }
   if (answer.replayed) result.header("Idempotency-Replayed", "true");

@@ -1,30 +1,59 @@
 #include "http/resources/feed.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "behaviors/core/json.hpp"
 #include "behaviors/core/text_appender.hpp"
 
 namespace crema::http {
 
-void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_form times) {
+namespace {
+
+// Neighbours in a feed are mostly of one second.
+std::string_view compact_text_of(timestamp t) {
+  thread_local std::int64_t second = 0;
+  thread_local std::string text;
+  if (std::exchange(second, t.ms / 1000) != t.ms / 1000 || t.ms < 1000) text = to_compact_text(t);
+  return text;
+}
+
+// Members that the feed adds, unless the event has one of that name.
+struct added_members {
+  bool timestamp = true, id = true, offset = true, trace_id = true, context = true;
+
+  explicit added_members(const record_type& event) {
+    for (const auto& f : event.fields) {
+      if (f.hidden) continue;
+      if (f.name == "timestamp") timestamp = false;
+      if (f.name == "id") id = false;
+      if (f.name == "offset") offset = false;
+      if (f.name == "traceId") trace_id = false;
+      if (f.name == "context") context = false;
+    }
+  }
+};
+
+}  // namespace
+
+[[gnu::flatten]] void append_event(std::string& out, const system_declaration& system, const stored_event& e, time_form times) {
   const auto& type = e.event.type();
-  const auto shows = [&](std::string_view name) {
-    for (const auto& f : type.fields)
-      if (f.name == name && !f.hidden) return true;
-    return false;
-  };
+  const added_members adds(type);
   text_appender line(out);
   line.append("{\"eventType\":\"").append(type.name).append("\"");
-  const auto at = [&] { return times == time_form::rfc3339 ? to_iso_text(e.at, times) : to_compact_text(e.at); };
-  if (!shows("timestamp")) line.append(",\"timestamp\":\"").append(at()).append("\"");
-  const auto before = line.append(",").flush().size();
-  append_json_fields(out, type, e.event.data(), times);
-  if (out.size() == before) out.pop_back();
-  if (!shows("id")) line.append(",\"id\":").append_number(e.id);
-  if (!shows("offset")) line.append(",\"offset\":").append_number(e.offset);
-  if (!shows("traceId")) line.append(",\"traceId\":\"").append(trace_id_text(e.trace)).append("\"");
-  if (!shows("context")) line.append(",\"context\":\"").append(system.contexts[e.context].name).append("\"");
-  for (const auto& [member, is] : system.event_marks)
-    if (!shows(member)) line.append(",\"").append(member).append(is ? "\":true" : "\":false");
+  if (adds.timestamp) {
+    line.append(",\"timestamp\":\"");
+    times == time_form::rfc3339 ? line.append(to_iso_text(e.at, times)) : line.append(compact_text_of(e.at));
+    line.append("\"");
+  }
+  append_json_fields(line, type, e.event.data(), times, false);
+  if (adds.id) line.append(",\"id\":").append_number(e.id);
+  if (adds.offset) line.append(",\"offset\":").append_number(e.offset);
+  if (adds.trace_id) line.append(",\"traceId\":\"").append(traceparent_text(e.trace).trace_id()).append("\"");
+  if (adds.context) line.append(",\"context\":\"").append(system.contexts[e.context].name).append("\"");
+  for (const auto& mark : system.event_marks)
+    if (std::none_of(type.fields.begin(), type.fields.end(), [&](const auto& f) { return f.name == mark.first && !f.hidden; }))
+      line.append(",\"").append(mark.first).append(mark.second ? "\":true" : "\":false");
   line.append("}").flush();
 }
 

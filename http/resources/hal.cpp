@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/text_appender.hpp"
 
 namespace crema::http {
 
@@ -32,13 +33,15 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   const auto before = out.size();
   append_json_fields(out, row.row.type(), row.row.data(), times);
   if (out.size() > before) out += ',';
-  std::string url = collection_url(entry, base);
-  url.append("/").append(std::to_string(row.id));
-  out.append("\"_links\":{");
-  append_link(out, "self", url);
-  out += ',';
-  append_link(out, entry.declared->singular, url);
-  out.append("}}");
+  text_appender links(out);
+  const auto href = [&] {
+    links.append("\":{\"href\":\"").append(base).append("/").append(entry.declared->collection).append("/").append_number(row.id);
+  };
+  links.append("\"_links\":{\"self");
+  href();
+  links.append("\"},\"").append(entry.declared->singular);
+  href();
+  links.append("\"}}}").flush();
 }
 
 void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_form times) {

@@ -3,6 +3,7 @@
 #include <zstd.h>
 
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "storage/store.hpp"
@@ -16,11 +17,11 @@ namespace {
 constexpr char plain = 0;
 constexpr char zstd = 1;
 
-// So small that a batch has several: all but the last are compressed while the commit before is under way.
-constexpr std::size_t full_bytes = 16U << 10U;
+// Who reads one record unpacks its block.
+constexpr std::size_t full_bytes = 32U << 10U;
 constexpr std::size_t packed_from_bytes = 1U << 10U;  // what is smaller hardly shrinks
 constexpr std::size_t unpacked_bytes_max = 1U << 30U;
-constexpr int records_level = 1;
+constexpr int records_level = -4;  // no entropy coding: half the time to write and to read
 
 [[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
   throw storage_error(storage_errc::corrupt,
@@ -38,7 +39,7 @@ ZSTD_DCtx* unpacker() {
 }
 
 // The value that begins with `zstd`; empty where `records` are better left as they are.
-std::string packed(const std::string& records) {
+std::string packed(std::string_view records) {
   std::string out(1 + ZSTD_compressBound(records.size()), zstd);
   const auto size = ZSTD_compressCCtx(packer(), out.data() + 1, out.size() - 1, records.data(), records.size(), records_level);
   if (ZSTD_isError(size) != 0U || size >= records.size()) return {};
@@ -46,14 +47,12 @@ std::string packed(const std::string& records) {
   return out;
 }
 
-std::string unpacked(std::uint64_t first, std::string_view bytes) {
+void unpack(std::uint64_t first, std::string_view bytes, wire::writer& out) {
   const auto size = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
   if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > unpacked_bytes_max) refuse(first, "it is damaged");
-  std::string out(size, '\0');
-  const auto done = ZSTD_decompressDCtx(unpacker(), out.data(), out.size(), bytes.data(), bytes.size());
+  const auto done = ZSTD_decompressDCtx(unpacker(), out.extend(size), size, bytes.data(), bytes.size());
   if (ZSTD_isError(done) != 0U) refuse(first, std::string("it is damaged (") + ZSTD_getErrorName(done) + ")");
   if (done != size) refuse(first, "it is damaged");
-  return out;
 }
 
 }  // namespace
@@ -71,19 +70,21 @@ bool block_builder::full() const noexcept { return records_.size() >= full_bytes
 void block_builder::add(const raw_record& r) {
   if (empty()) {
     first_ = last_ = r.sequence;
-    wire::put_fixed64(records_, r.previous_checksum);
+    records_.reserve(full_bytes + packed_from_bytes);
+    records_.fixed64(r.previous_checksum);
   }
-  wire::put_varint(records_, r.sequence - std::exchange(last_, r.sequence));
-  wire::put_varint(records_, r.partition);
-  wire::put_fixed64(records_, r.checksum);
-  wire::put_bytes(records_, r.body);
+  records_.varint(r.sequence - std::exchange(last_, r.sequence));
+  records_.varint(r.partition);
+  records_.fixed64(r.checksum);
+  records_.bytes(r.body);
 }
 
 std::string block_builder::finish() {
-  const auto records = std::exchange(records_, {});
+  const auto records = records_.view();
   std::string out;
   if (records.size() >= packed_from_bytes) out = packed(records);
   if (out.empty()) out.append(1, plain).append(records);
+  records_.clear();
   return out;
 }
 
@@ -95,8 +96,8 @@ block_reader::block_reader(std::uint64_t first, std::string_view value) : first_
   switch (value.front()) {
     case plain: rest_ = wire::reader(content); break;
     case zstd:
-      unpacked_ = unpacked(first, content);
-      rest_ = wire::reader(unpacked_);
+      unpack(first, content, unpacked_);
+      rest_ = wire::reader(unpacked_.view());
       break;
     default: refuse(first, "it is of no known kind");
   }
@@ -115,5 +116,12 @@ std::optional<raw_record> block_reader::next() try {
   r.body = rest_.bytes();
   return r;
 } catch (const decode_error& e) { refuse(first_, e.what()); }
+
+void block_reader::seek(std::uint64_t offset) {
+  const auto here = [this] { return std::tuple(sequence_, checksum_, rest_); };
+  auto found = here();
+  for (auto before = found; next() && sequence_ <= offset; before = here()) found = before;
+  std::tie(sequence_, checksum_, rest_) = found;
+}
 
 }  // namespace crema::storage

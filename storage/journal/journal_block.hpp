@@ -39,7 +39,7 @@ class block_builder {
   std::string finish();
 
  private:
-  std::string records_;
+  wire::writer records_;
   std::uint64_t first_ = 0, last_ = 0;
 };
 
@@ -51,11 +51,13 @@ class block_reader {
   block_reader& operator=(const block_reader&) = delete;
   /// Nothing at the end. Throws storage_error (corrupt) for bytes that are no record.
   std::optional<raw_record> next();
+  /// next() goes on with the last record that begins at `offset` or before it. Throws as next().
+  void seek(std::uint64_t offset);
 
  private:
   const std::uint64_t first_;
   std::uint64_t sequence_, checksum_ = 0;  // of the record before the next one
-  std::string unpacked_;
+  wire::writer unpacked_;
   wire::reader rest_;
 };
 

@@ -19,15 +19,13 @@ std::uint64_t first_of_block(const cursor& at) { return tail_number(at.key()); }
 
 journal_reader::journal_reader(const snapshot& s, std::uint64_t from) : at_(s.open(table::journal)), there_(seek_block(*at_, from)) {
   if (!there_ || first_of_block(*at_) >= from) return;
-  for (block_reader block(first_of_block(*at_), at_->value()); const auto r = block.next();)
-    if (r->sequence <= from) from_ = r->sequence;
+  block_.emplace(first_of_block(*at_), at_->value()).seek(from);
 }
 
 std::optional<raw_record> journal_reader::next() try {
   while (there_) {
     if (!block_) block_.emplace(first_of_block(*at_), at_->value());
-    while (auto r = block_->next())
-      if (r->sequence >= from_) return r;
+    if (auto r = block_->next()) return r;
     to_next_block();
   }
   return std::nullopt;

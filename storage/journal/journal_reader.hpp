@@ -36,7 +36,6 @@ class journal_reader {
   std::unique_ptr<cursor> at_;
   bool there_;                         // the cursor stands at a block
   std::optional<block_reader> block_;  // that block; empty before its first record
-  std::uint64_t from_ = 0;             // records of its first block that end before this are passed over
 };
 
 }  // namespace crema::storage

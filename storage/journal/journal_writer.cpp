@@ -1,35 +1,50 @@
 #include "storage/journal/journal_writer.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/tables/idempotency.hpp"
 
 #include <algorithm>
+#include <array>
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "storage/journal/journal_reader.hpp"
+#include "storage/key_prefix.hpp"
+#include "storage/tables/idempotency.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-std::string encode_outbox(const stored_message* message, const hold* held) {
-  std::string out(1, held != nullptr ? '\1' : '\0');
-  if (held != nullptr)
-    out.append(encode_hold(*held));
-  else
-    encode_message(*message, out);
-  return out;
-}
+// Of the changes of one key, the last one: in the order of the keys, as the store likes it best. Their bytes outlive this.
+class sorted_changes {
+ public:
+  explicit sorted_changes(std::size_t expected) { all_.reserve(expected); }
 
-}  // namespace
+  void add(const change& c) {
+    auto& places = by_table_[static_cast<std::size_t>(c.where)];
+    if (places.empty()) places.reserve(all_.capacity() / 2);
+    places.push_back({key_prefix::of(c.key), all_.size()});
+    all_.push_back(c);
+  }
+  void write_to(transaction& tx) {
+    const auto is_before = [this](const place& a, const place& b) {
+      return a.prefix != b.prefix ? a.prefix < b.prefix : all_[a.at].key < all_[b.at].key;
+    };
+    for (auto& places : by_table_) {
+      if (!std::is_sorted(places.begin(), places.end(), is_before)) std::stable_sort(places.begin(), places.end(), is_before);
+      for (auto p = places.begin(); p != places.end(); ++p) {
+        if (p + 1 != places.end() && !is_before(p[0], p[1])) continue;
+        const auto& c = all_[p->at];
+        c.value ? tx.put(c.where, c.key, *c.value) : tx.erase(c.where, c.key);
+      }
+    }
+  }
 
-// ---- writing
-
-namespace {
-
-// Of the changes of one place, the last one: in the order of the places, as the store likes it best.
-template <class Change>
-void keep_last_of_each(std::vector<Change>& changes) {
-  std::stable_sort(changes.begin(), changes.end(), [](const Change& a, const Change& b) { return a.place() < b.place(); });
-  const auto same = [](const Change& a, const Change& b) { return a.place() == b.place(); };
-  changes.erase(changes.begin(), std::unique(changes.rbegin(), changes.rend(), same).base());
-}
+ private:
+  struct place {
+    key_prefix prefix;
+    std::size_t at;
+  };
+  std::vector<change> all_;
+  std::array<std::vector<place>, table_count> by_table_;
+};
 
 std::string encode_chain_end(const chain_end& end) {
   std::string out;
@@ -65,114 +80,136 @@ journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), coun
     counters_[c] = read_number(*now, table::meta, counter_key(static_cast<std::uint16_t>(c))).value_or(0);
 }
 
-void journal_writer::gather(batch& into, commit_item given) {
-  const auto& step = into.steps_.emplace_back(std::move(given));
-  if (step.record) gather_record(into, step);
-  for (const auto& r : step.rows) into.rows_.push_back({r.where, r.id, r.bytes});
-  for (const auto& k : step.index_erase) into.index_.push_back({k, false, 0});
-  for (const auto& k : step.index_put) into.index_.push_back({k, true, 0});
-  for (const auto& [k, id] : step.unique_put) into.index_.push_back({k, true, id});
-  for (const auto& [c, n] : step.row_delta) count(into, c, n);
-  into.forgotten_.insert(into.forgotten_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
-  for (const auto& [k, v] : step.meta) into.meta_[k] = v;
-}
-
-void journal_writer::gather_record(batch& into, const commit_item& step) {
-  const auto& r = *step.record;
-  const auto put = [&](table t, std::string key, std::string value) { into.in_order_.push_back({t, std::move(key), std::move(value)}); };
-  const auto erase = [&](table t, std::string key) { into.in_order_.push_back({t, std::move(key), std::nullopt}); };
-
-  const auto sum = seal(step.body, chain_.checksum, r.partition, r.sequence);
-  into.block_.add({r.partition, r.sequence, chain_.checksum, sum, step.body});
-  if (into.block_.full()) close_block(into);
-  into.chain_ = chain_ = {r.sequence, sum};
-  next_sequence_ = std::max(next_sequence_, r.sequence + r.width());
-  into.next_sequence_ = next_sequence_;
-
-  for (const auto& m : r.messages) into.fresh_[m.ref] = {&m, nullptr};
-  if (r.held) into.fresh_[r.hold_ref()] = {nullptr, &*r.held};
-  // Put and consumed within one batch, an entry never touches the disk.
-  for (const auto* refs : {&r.consumed, &r.confirmed})
-    for (const auto& ref : *refs)
-      if (into.fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref));
-  for (const auto& timer : r.fired) {
-    const auto is_it = [&](const auto& e) { return e.first.id == timer.second; };
-    if (std::erase_if(into.fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
+// What some steps change together. They outlive it.
+class journal_writer::batch {
+ public:
+  batch(journal_writer& log, std::size_t steps) : log_(log), tx_(log.store_.write()), sorted_(8 * steps), counters_before_(log.counters_) {
+    fresh_.reserve(steps);
   }
-  if (r.idempotency && !step.rows.empty())
-    put(table::idempotency, std::string(reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size()),
-        idempotency_value(r.idempotency->fingerprint, r.at, r.subject, step.rows.front().bytes));
-  if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered));
-  for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
-  if (r.arrived_from) into.meta_[arrivals_key(*r.arrived_from, r.subject.context)] = arrivals_value(r.messages.back().first_id);
-  // The number of whoever the conversation began with counts as allocated, too: a chain that failed half-way left records under it.
-  note_allocated(into, r.subject);
-  note_allocated(into, r.correlation);
-}
 
-void journal_writer::close_block(batch& into) {
-  auto key = journal_key(into.block_.first());
-  into.in_order_.push_back({table::journal, std::move(key), into.block_.finish()});
-}
+  void add(commit_item& step) {
+    std::optional<std::string_view> own_row;
+    visit_changes(step.changes.view(), [&](const change& c) {
+      sorted_.add(c);
+      if (c.where != table::state || !c.value || !step.record || own_row) return;
+      stamp_row(step.changes.data() + (c.value->data() - step.changes.data()), step.record->sequence);
+      own_row = c.value;
+    });
+    if (step.record) add_record(*step.record, step.body, own_row);
+    for (const auto& [collection, more] : step.row_delta) rows_added_[collection] += more;
+    forgotten_.insert(forgotten_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
+    for (const auto& [k, v] : step.meta) v.empty() ? erase(table::meta, k) : put(table::meta, k, v);
+  }
 
-void journal_writer::note_allocated(batch& into, const address& a) {
-  if (a.context >= counters_.size() || counters_[a.context] >= a.id) return;
-  counters_[a.context] = a.id;
-  into.counters_[a.context] = a.id;
-}
+  void commit() {
+    if (!block_.empty()) close_block();
+    for (const auto& [ref, entry] : fresh_) put_waiting(ref, entry);
+    put_counters();
+    visit_changes(own_.view(), [this](const change& c) { sorted_.add(c); });
+    sorted_.write_to(*tx_);
+    // A key that was used again meanwhile has a new entry, which stays.
+    for (const auto& [key, sequence] : forgotten_)
+      if (const auto entry = tx_->get(table::idempotency, key);
+          entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
+        tx_->erase(table::idempotency, key);
+    tx_->commit();
+  }
 
-void journal_writer::count(batch& into, collection_ref c, int n) {
-  auto at = row_counts_.find(c);
-  // Not counted yet in this run: no batch before this one changed it, so what is committed is what counts.
-  if (at == row_counts_.end()) at = row_counts_.emplace(c, read_number(*store_.read(), table::meta, row_count_key(c)).value_or(0)).first;
-  at->second += static_cast<std::uint64_t>(static_cast<std::int64_t>(n));
-  into.row_counts_[c] = at->second;
-}
-
-void journal_writer::write(batch& gathered) const {
-  if (!gathered.block_.empty()) close_block(gathered);
-  const auto tx = store_.write();
-  const auto put_or_erase = [&](table t, std::string_view key, const std::optional<std::string_view>& value) {
-    if (value)
-      tx->put(t, key, *value);
-    else
-      tx->erase(t, key);
+ private:
+  // Either a message or a hold.
+  struct outbox_entry {
+    const stored_message* message = nullptr;
+    const hold* held = nullptr;
   };
-  for (const auto& c : gathered.in_order_) put_or_erase(c.where, c.key, c.value);
-  keep_last_of_each(gathered.rows_);
-  for (const auto& r : gathered.rows_)
-    put_or_erase(table_of(r.where), row_key(r.where, r.id), r.bytes.empty() ? std::nullopt : std::optional(r.bytes));
-  keep_last_of_each(gathered.index_);
-  for (const auto& c : gathered.index_) {
-    const auto id = c.id != 0 ? number_key(c.id) : std::string();
-    put_or_erase(table::index, c.key, c.stays ? std::optional<std::string_view>(id) : std::nullopt);
+
+  void put(table t, std::string_view key, std::string_view value) { append_change(own_, {t, key, value}); }
+  void erase(table t, std::string_view key) { append_change(own_, {t, key, std::nullopt}); }
+
+  void add_record(const journal_record& r, std::string_view body, std::optional<std::string_view> own_row) {
+    const auto sum = seal(body, log_.chain_.checksum, r.partition, r.sequence);
+    block_.add({r.partition, r.sequence, log_.chain_.checksum, sum, body});
+    if (block_.full()) close_block();
+    log_.chain_ = {r.sequence, sum};
+    log_.next_sequence_ = std::max(log_.next_sequence_, r.sequence + r.width());
+    has_records_ = true;
+
+    for (const auto& m : r.messages) fresh_[m.ref] = {&m, nullptr};
+    if (r.held) fresh_[r.hold_ref()] = {nullptr, &*r.held};
+    // Put and consumed within one batch, an entry never touches the disk.
+    for (const auto* refs : {&r.consumed, &r.confirmed})
+      for (const auto& ref : *refs)
+        if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref));
+    for (const auto& timer : r.fired) {
+      const auto is_it = [&](const auto& e) { return e.first.id == timer.second; };
+      if (erase_if(fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
+    }
+    if (r.idempotency && own_row)
+      put(table::idempotency, {reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size()},
+          idempotency_value(r.idempotency->fingerprint, r.at, r.subject, *own_row));
+    if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered));
+    for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
+    if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, r.subject.context), arrivals_value(r.messages.back().first_id));
+    // The number of whoever the conversation began with counts as allocated, too: a chain that failed half-way left records under it.
+    for (const auto* a : {&r.subject, &r.correlation})
+      if (a->context < log_.counters_.size()) log_.counters_[a->context] = std::max(log_.counters_[a->context], a->id);
   }
-  for (const auto& [ref, e] : gathered.fresh_) {
-    const auto& m = e.message;
-    if (m != nullptr && m->due_ms > 0)
-      tx->put(table::timers, timer_key(m->due_ms, ref.id), encode_outbox(m, e.held));
-    else
-      tx->put(table::outbox, outbox_key(ref), encode_outbox(m, e.held));
+
+  void close_block() {
+    const auto key = journal_key(block_.first());
+    tx_->put(table::journal, key, block_.finish());
   }
-  // A key that was used again meanwhile has a new entry, which stays.
-  for (const auto& [key, sequence] : gathered.forgotten_)
-    if (const auto entry = tx->get(table::idempotency, key);
-        entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
-      tx->erase(table::idempotency, key);
-  if (gathered.next_sequence_ > 0) {
-    tx->put(table::meta, next_sequence_key(), number_key(gathered.next_sequence_));
-    tx->put(table::meta, chain_key(), encode_chain_end(gathered.chain_));
+
+  void put_waiting(const outbox_ref& ref, const outbox_entry& e) {
+    const bool is_timer = e.message != nullptr && e.message->due_ms > 0;
+    append_head(own_, is_timer ? table::timers : table::outbox, false);
+    own_.bytes(is_timer ? timer_key(e.message->due_ms, ref.id) : outbox_key(ref));
+    own_.delimited([&] {
+      own_.byte(e.held != nullptr);
+      e.held != nullptr ? own_.raw(encode_hold(*e.held)) : encode_message(*e.message, own_);
+    });
   }
-  for (const auto& [context, highest] : gathered.counters_) tx->put(table::meta, counter_key(context), number_key(highest));
-  for (const auto& [collection, rows] : gathered.row_counts_) tx->put(table::meta, row_count_key(collection), number_key(rows));
-  for (const auto& [k, v] : gathered.meta_) v.empty() ? tx->erase(table::meta, k) : tx->put(table::meta, k, v);
-  tx->commit();
-}
+
+  // Before all else of `meta`: what a step says there counts.
+  void put_counters() {
+    if (has_records_) {
+      tx_->put(table::meta, next_sequence_key(), number_key(log_.next_sequence_));
+      tx_->put(table::meta, chain_key(), encode_chain_end(log_.chain_));
+    }
+    for (std::size_t c = 0; c < counters_before_.size(); ++c)
+      if (log_.counters_[c] != counters_before_[c])
+        tx_->put(table::meta, counter_key(static_cast<std::uint16_t>(c)), number_key(log_.counters_[c]));
+    for (const auto& [collection, more] : rows_added_) {
+      const auto key = row_count_key(collection);
+      const auto [rows, is_first] = log_.row_counts_.try_emplace(collection);
+      if (is_first) rows->second = read_number(*tx_, table::meta, key).value_or(0);
+      tx_->put(table::meta, key, number_key(rows->second += static_cast<std::uint64_t>(more)));
+    }
+  }
+
+  journal_writer& log_;
+  const std::unique_ptr<transaction> tx_;
+  sorted_changes sorted_;
+  wire::writer own_;  // changes that follow from the records
+  block_builder block_;
+  boost::unordered_flat_map<outbox_ref, outbox_entry> fresh_;
+  const std::vector<std::uint64_t> counters_before_;
+  std::map<collection_ref, std::int64_t> rows_added_;
+  std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
+  bool has_records_ = false;
+};
 
 void journal_writer::write(std::span<commit_item> steps) {
-  batch all;
-  for (auto& s : steps) gather(all, std::move(s));
-  write(all);
+  batch all(*this, steps.size());
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (i + 2 < steps.size() && steps[i + 2].record) {  // another core has made it
+      auto& soon = steps[i + 2];
+      prefetch(soon.record.get(), sizeof(journal_record));
+      prefetch(soon.body.data(), soon.body.size());
+      prefetch(soon.changes.data(), soon.changes.size());
+    }
+    all.add(steps[i]);
+  }
+  all.commit();
 }
 
 }  // namespace crema::storage

@@ -10,9 +10,6 @@ namespace crema::storage {
 
 namespace {
 
-using wire::put_bytes;
-using wire::put_varint;
-
 // Parts of a record body, by tag: a part that is absent takes no bytes. FROZEN.
 enum part : std::uint8_t {
   part_end = 0,
@@ -28,23 +25,28 @@ enum part : std::uint8_t {
   part_arrived_from = 10,
 };
 
-void put_address(std::string& out, const address& a) {
-  put_varint(out, a.context);
-  put_varint(out, a.id);
-  put_bytes(out, a.key);
+void put_address(wire::writer& out, const address& a) {
+  out.varint(a.context);
+  out.varint(a.id);
+  out.bytes(a.key);
+}
+
+template <class Address>
+void read_address(wire::reader& in, Address& a) {
+  a.context = static_cast<std::uint16_t>(in.varint());
+  a.id = in.varint();
+  a.key = in.bytes();
 }
 
 address read_address(wire::reader& in) {
   address a;
-  a.context = static_cast<std::uint16_t>(in.varint());
-  a.id = in.varint();
-  a.key = in.bytes();
+  read_address(in, a);
   return a;
 }
 
-void put_message_id(std::string& out, const message_id& id) {
-  put_varint(out, id.sequence);
-  put_varint(out, id.index);
+void put_message_id(wire::writer& out, const message_id& id) {
+  out.varint(id.sequence);
+  out.varint(id.index);
 }
 
 message_id read_message_id(wire::reader& in) {
@@ -54,9 +56,9 @@ message_id read_message_id(wire::reader& in) {
   return id;
 }
 
-void put_ref(std::string& out, const outbox_ref& r) {
-  put_varint(out, r.where.context);
-  put_varint(out, r.where.partition);
+void put_ref(wire::writer& out, const outbox_ref& r) {
+  out.varint(r.where.context);
+  out.varint(r.where.partition);
   put_message_id(out, r.id);
 }
 
@@ -68,9 +70,9 @@ outbox_ref read_ref(wire::reader& in) {
   return r;
 }
 
-void put_key(std::string& out, const idempotency_key& k) {
-  out.append(reinterpret_cast<const char*>(k.key.data()), k.key.size());
-  wire::put_fixed64(out, k.fingerprint);
+void put_key(wire::writer& out, const idempotency_key& k) {
+  out.raw({reinterpret_cast<const char*>(k.key.data()), k.key.size()});
+  out.fixed64(k.fingerprint);
 }
 
 idempotency_key read_key(wire::reader& in) {
@@ -83,11 +85,11 @@ idempotency_key read_key(wire::reader& in) {
 // What a dead request says of itself. FROZEN.
 constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4;
 
-void put_request(std::string& out, const dead_letter& d) {
+void put_request(wire::writer& out, const dead_letter& d) {
   const unsigned flags =
       (d.creates ? request_creates : 0U) | (d.expected_version ? request_has_version : 0U) | (d.idempotency ? request_has_key : 0U);
-  out.push_back(static_cast<char>(flags));
-  if (d.expected_version) put_varint(out, *d.expected_version);
+  out.byte(static_cast<char>(flags));
+  if (d.expected_version) out.varint(*d.expected_version);
   if (d.idempotency) put_key(out, *d.idempotency);
 }
 
@@ -127,8 +129,8 @@ enum difference_flag : std::uint16_t {
 std::string_view state_of(const trace_context& t) { return t.state ? std::string_view(*t.state) : std::string_view(); }
 
 template <std::size_t N>
-void put_id(std::string& out, const std::array<std::uint8_t, N>& id) {
-  out.append(reinterpret_cast<const char*>(id.data()), N);
+void put_id(wire::writer& out, const std::array<std::uint8_t, N>& id) {
+  out.raw({reinterpret_cast<const char*>(id.data()), N});
 }
 
 template <std::size_t N>
@@ -141,25 +143,21 @@ unsigned differences(const address& subject, const address& correlation, const t
   if (trace.sampled) flags |= is_sampled;
   if (trace.trace_id != by.trace.trace_id) flags |= other_trace_id;
   if (trace.span_id != by.trace.span_id) flags |= other_span_id;
-  if (subject != by.subject) flags |= other_subject;
+  if (&subject != &by.subject && subject != by.subject) flags |= other_subject;
   if (correlation != by.correlation) flags |= other_correlation;
   if (trace.state != by.trace.state && state_of(trace) != state_of(by.trace)) flags |= other_trace_state;
   return flags;
 }
 
-void put_differences(std::string& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace) {
+void put_differences(wire::writer& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace) {
   if ((flags & other_subject) != 0) put_address(out, subject);
   if ((flags & other_correlation) != 0) put_address(out, correlation);
   if ((flags & other_trace_id) != 0) put_id(out, trace.trace_id);
   if ((flags & other_span_id) != 0) put_id(out, trace.span_id);
-  if ((flags & other_trace_state) != 0) put_bytes(out, state_of(trace));
+  if ((flags & other_trace_state) != 0) out.bytes(state_of(trace));
 }
 
-// What put_differences wrote, the rest from the bearer.
-void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by) {
-  subject = (flags & other_subject) != 0 ? read_address(in) : by.subject;
-  correlation = (flags & other_correlation) != 0 ? read_address(in) : by.correlation;
-  trace = by.trace;
+void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
   if ((flags & other_trace_id) != 0) read_id(in, trace.trace_id);
   if ((flags & other_span_id) != 0) read_id(in, trace.span_id);
   if ((flags & other_trace_state) != 0) {
@@ -169,8 +167,16 @@ void read_differences(wire::reader& in, unsigned flags, address& subject, addres
   trace.sampled = (flags & is_sampled) != 0;
 }
 
+// What put_differences wrote, the rest from the bearer.
+void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by) {
+  subject = (flags & other_subject) != 0 ? read_address(in) : by.subject;
+  correlation = (flags & other_correlation) != 0 ? read_address(in) : by.correlation;
+  trace = by.trace;
+  read_trace(in, flags, trace);
+}
+
 // A byte in most cases: what is rare has the high numbers.
-void put_flags(std::string& out, unsigned flags) { put_varint(out, flags); }
+void put_flags(wire::writer& out, unsigned flags) { out.varint(flags); }
 
 unsigned read_flags(wire::reader& in, std::uint64_t known) {
   const auto flags = in.varint();
@@ -178,15 +184,15 @@ unsigned read_flags(wire::reader& in, std::uint64_t known) {
   return static_cast<unsigned>(flags);
 }
 
-void put_optional_value(std::string& out, const value& v) {
-  out.push_back(v ? '\1' : '\0');
+void put_optional_value(wire::writer& out, const value& v) {
+  out.byte(v ? '\1' : '\0');
   if (v) encode_value(v, out);
 }
 
 value read_optional_value(wire::reader& in, const type_catalog& types) { return in.byte() != 0 ? decode_value(in, types) : value{}; }
 
 // A message without its number: that is its record's, or stands before it.
-void put_message(std::string& out, const stored_message& m, const bearer& by) {
+void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
   unsigned flags = differences(m.from, m.correlation, m.trace, by);
   if (m.compensating) flags |= is_compensating;
   if (m.due_ms > 0) flags |= is_timer;
@@ -194,12 +200,12 @@ void put_message(std::string& out, const stored_message& m, const bearer& by) {
   if (m.first_id.sequence != 0) flags |= has_first_id;
   put_flags(out, flags);
   put_differences(out, flags, m.from, m.correlation, m.trace);
-  if ((flags & is_timer) != 0) put_varint(out, static_cast<std::uint64_t>(m.due_ms));
-  if ((flags & other_lane_context) != 0) put_varint(out, m.ref.where.context);
+  if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
+  if ((flags & other_lane_context) != 0) out.varint(m.ref.where.context);
   if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
-  put_varint(out, m.ref.where.partition);
+  out.varint(m.ref.where.partition);
   put_address(out, m.to);
-  put_varint(out, m.causation);
+  out.varint(m.causation);
   encode_value(m.payload, out);
 }
 
@@ -220,12 +226,12 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   return m;
 }
 
-void put_hold(std::string& out, const hold& h, const bearer& by) {
+void put_hold(wire::writer& out, const hold& h, const bearer& by) {
   const auto flags = differences(h.subject, h.correlation, h.trace, by);
   put_flags(out, flags);
   put_differences(out, flags, h.subject, h.correlation, h.trace);
   put_optional_value(out, h.undo);
-  put_varint(out, h.messages.size());
+  out.varint(h.messages.size());
   for (const auto& m : h.messages) put_message(out, m, {h.subject, h.correlation, h.trace});
 }
 
@@ -238,11 +244,14 @@ hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   return h;
 }
 
-void read_before_parts(journal_record& r, wire::reader& in) {
+// `Head`: a journal_record, or what has these members of it.
+template <class Head>
+void read_before_parts(Head& r, wire::reader& in) {
   const auto flags = read_flags(in, is_compensating | is_sampled | other_trace_id | other_span_id | other_correlation | other_trace_state);
   r.at.ms = static_cast<std::int64_t>(in.varint());
-  const auto subject = read_address(in);
-  read_differences(in, flags, r.subject, r.correlation, r.trace, {subject, subject, no_trace});
+  read_address(in, r.subject);
+  (flags & other_correlation) != 0 ? read_address(in, r.correlation) : void(r.correlation = r.subject);
+  read_trace(in, flags, r.trace);
   r.compensating = (flags & is_compensating) != 0;
   r.previous = in.varint();
   r.version = in.varint();
@@ -271,9 +280,15 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
 
 }  // namespace
 
-void encode_message(const stored_message& m, std::string& out) {
+void encode_message(const stored_message& m, wire::writer& out) {
   put_message_id(out, m.ref.id);
   put_message(out, m, nobody);
+}
+
+void encode_message(const stored_message& m, std::string& out) {
+  wire::writer whole;
+  encode_message(m, whole);
+  out.append(whole.view());
 }
 
 stored_message decode_message(wire::reader& in, const type_catalog& types) {
@@ -284,9 +299,9 @@ stored_message decode_message(wire::reader& in, const type_catalog& types) {
 }
 
 std::string encode_hold(const hold& h) {
-  std::string out;
+  wire::writer out;
   put_hold(out, h, nobody);
-  return out;
+  return out.str();
 }
 
 hold decode_hold(std::string_view bytes, const type_catalog& types) {
@@ -295,14 +310,14 @@ hold decode_hold(std::string_view bytes, const type_catalog& types) {
 }
 
 std::string encode_dead_letter(const dead_letter& d) {
-  std::string out;
+  wire::writer out;
   encode_message(d.message, out);
-  put_bytes(out, d.error);
-  put_varint(out, d.attempts);
-  put_varint(out, static_cast<std::uint64_t>(d.at.ms));
-  out.push_back(static_cast<char>(d.was));
+  out.bytes(d.error);
+  out.varint(d.attempts);
+  out.varint(static_cast<std::uint64_t>(d.at.ms));
+  out.byte(static_cast<char>(d.was));
   if (d.was == letter_kind::request) put_request(out, d);
-  return out;
+  return out.str();
 }
 
 dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types) {
@@ -320,19 +335,19 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
 }
 
 std::string encode_body(const journal_record& r) {
-  std::string out;
-  out.reserve(256);
+  wire::writer out;
+  out.reserve(512);
   const bearer own{r.subject, r.correlation, r.trace};
   unsigned flags = differences(r.subject, r.correlation, r.trace, {r.subject, r.subject, no_trace});
   if (r.compensating) flags |= is_compensating;
   put_flags(out, flags);
-  put_varint(out, static_cast<std::uint64_t>(r.at.ms));
+  out.varint(static_cast<std::uint64_t>(r.at.ms));
   put_address(out, r.subject);
   put_differences(out, flags, r.subject, r.correlation, r.trace);
-  put_varint(out, r.previous);
-  put_varint(out, r.version);
-  put_varint(out, r.causation);
-  const auto begin = [&](part p) { out.push_back(static_cast<char>(p)); };
+  out.varint(r.previous);
+  out.varint(r.version);
+  out.varint(r.causation);
+  const auto begin = [&](part p) { out.byte(static_cast<char>(p)); };
   for (const auto& e : r.events) {
     begin(part_event);
     encode_value(e, out);
@@ -351,7 +366,7 @@ std::string encode_body(const journal_record& r) {
   }
   for (const auto& [due, id] : r.fired) {
     begin(part_fired);
-    put_varint(out, static_cast<std::uint64_t>(due));
+    out.varint(static_cast<std::uint64_t>(due));
     put_message_id(out, id);
   }
   if (r.held) {
@@ -364,18 +379,18 @@ std::string encode_body(const journal_record& r) {
   }
   if (r.dead_lettered) {
     begin(part_dead_lettered);
-    put_bytes(out, encode_dead_letter(*r.dead_lettered));
+    out.bytes(encode_dead_letter(*r.dead_lettered));
   }
   for (const auto id : r.dead_letters_removed) {
     begin(part_dead_letters_removed);
-    put_varint(out, id);
+    out.varint(id);
   }
   if (r.arrived_from) {
     begin(part_arrived_from);
-    put_varint(out, *r.arrived_from);
+    out.varint(*r.arrived_from);
   }
   begin(part_end);
-  return out;
+  return out.str();
 }
 
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types) {
@@ -398,9 +413,19 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
 }
 
 // Events are a record's first parts.
-record_head decode_head(std::uint64_t sequence, std::string_view body) {
+[[gnu::flatten]] record_head decode_head(std::uint64_t sequence, std::string_view body) {
   wire::reader in(body);
-  journal_record r;
+  struct {
+    struct {
+      std::uint16_t context;
+      std::uint64_t id;
+      std::string_view key;
+    } subject, correlation;
+    trace_context trace;
+    timestamp at;
+    std::uint64_t previous, version, causation;
+    bool compensating;
+  } r;
   read_before_parts(r, in);
   record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest()};
   for (; in.byte() == part_event; ++head.events) {

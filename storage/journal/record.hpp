@@ -31,6 +31,7 @@ struct lane {
   std::uint16_t context = 0;
   std::uint16_t partition = 0;
   friend auto operator<=>(const lane&, const lane&) = default;
+  friend std::size_t hash_value(lane l) noexcept { return std::size_t{l.context} << 16U | l.partition; }
 };
 /// The lane of a context's notifications; no partition has this number.
 inline constexpr std::uint16_t notification_partition = 0xFFFE;
@@ -58,6 +59,7 @@ struct outbox_ref {
   lane where;
   message_id id;
   friend auto operator<=>(const outbox_ref&, const outbox_ref&) = default;
+  friend std::size_t hash_value(const outbox_ref& r) noexcept { return r.id.sequence ^ std::uint64_t{r.id.index} << 48U; }
 };
 
 /// A command or notification that must arrive.
@@ -105,6 +107,20 @@ struct dead_letter {
   std::optional<idempotency_key> idempotency = std::nullopt;
 };
 
+/// As std::optional, for what is large and mostly absent.
+template <class T>
+class boxed {
+ public:
+  boxed& operator=(T v) { return one_ = {std::move(v)}, *this; }
+  explicit operator bool() const noexcept { return !one_.empty(); }
+  const T& operator*() const noexcept { return one_.front(); }
+  const T* operator->() const noexcept { return one_.data(); }
+  T* operator->() noexcept { return one_.data(); }
+
+ private:
+  std::vector<T> one_;
+};
+
 struct journal_record {
   std::uint64_t sequence = 0;  ///< node-wide, growing; event i of the record has offset sequence + i
   std::uint16_t partition = 0;
@@ -119,7 +135,7 @@ struct journal_record {
   std::vector<std::pair<std::int64_t, message_id>> fired;  ///< timers (due, id) that this record turned into messages
   std::optional<hold> held;                                ///< set: this step itself waits for its asker's record
   std::optional<idempotency_key> idempotency;
-  std::optional<dead_letter> dead_lettered;
+  boxed<dead_letter> dead_lettered;
   std::vector<std::uint64_t> dead_letters_removed;  ///< dead letters taken away
   std::optional<shard_id> arrived_from;             ///< set: its messages came from that shard, in their order there
   std::uint64_t causation = 0;                      ///< sequence of the record that made the handled message; 0 for a caller's request
@@ -135,6 +151,11 @@ struct journal_record {
   outbox_ref hold_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
 };
 
+/// Asks for these bytes to be brought into the processor's cache. They need not be there.
+inline void prefetch(const void* first, std::size_t bytes) noexcept {
+  for (std::size_t at = 0; at < bytes; at += 64) __builtin_prefetch(static_cast<const char*>(first) + at);
+}
+
 /// Its own, those in its hold, and its dead letter.
 template <class Record, class Visit>
 void for_each_message(Record& r, Visit visit) {
@@ -149,6 +170,7 @@ std::string encode_body(const journal_record& r);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
 
+void encode_message(const stored_message& m, wire::writer& out);
 void encode_message(const stored_message& m, std::string& out);
 stored_message decode_message(wire::reader& in, const type_catalog& types);
 

@@ -13,6 +13,7 @@
 
 #include "storage/directory/directory_contents.hpp"
 #include "storage/directory/durable_file.hpp"
+#include "storage/directory/paced_sync.hpp"
 #include "storage/lmdb/data_copy.hpp"
 #include "storage/lmdb/free_pages.hpp"
 #include "storage/lmdb/lmdb_error.hpp"
@@ -277,6 +278,7 @@ void environment::commit(MDB_txn* writer, bool changed) {
   writing_ = std::thread::id{};
   int rc = 0;
   try {
+    const paced_sync evenly(file_, used_bytes());
     rc = mdb_txn_commit(writer);
     if (rc != 0 && has_ended()) rc = MDB_PANIC;
   } catch (...) {  // damage was found on the way; the transaction is neither there nor gone

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "storage/directory/durable_file.hpp"
+#include "storage/directory/paced_sync.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -87,15 +88,10 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
   }
 }
 
-// Each piece reaches the device before the next is written: a commit's sync would wait behind all of them.
 void segment_file::write_zeros(std::uint64_t from, std::uint64_t to) {
   const std::string zeros(std::size_t{1} << 20U, '\0');
-  for (; from < to; from += zeros.size()) {
-    write(from, {std::string_view(zeros).substr(0, to - from)});
-    constexpr unsigned and_wait = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-    if (from + zeros.size() < to && sync_file_range(file_, static_cast<off_t>(from), std::ssize(zeros), and_wait) != 0 && errno != ENOSYS)
-      refuse("write", errno);
-  }
+  for (auto at = from; at < to; at += zeros.size()) write(at, {std::string_view(zeros).substr(0, to - at)});
+  if (from + zeros.size() < to && !write_back_in_pieces(file_, from, to)) refuse("write", errno);
 }
 
 void segment_file::sync() {

@@ -6,7 +6,7 @@
 #include "base/process/batch_thread.hpp"
 #include "storage/logged/shard.hpp"
 #include "storage/logged/state_place.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
@@ -19,16 +19,28 @@ layers in_memory::as_published() const {
 std::uint64_t in_memory::bytes() const noexcept { return active->bytes() + (flushing ? flushing->bytes() : 0); }
 
 // The last version of each key, in the order of the keys: a page that has several of them is written once.
+//
+// A collection grows in the middle of its table, where LMDB splits a full page into halves, and the left one never gets another row. So
+// four of nine rows come in a second pass, which fills those halves to nine tenths.
 void write_down(store& into, const layer& what, const state_place& place) {
   const auto tx = into.write();
+  std::vector<change> later;
+  const auto write = [&](const change& c) { c.value ? tx->put(c.where, c.key, *c.value) : tx->erase(c.where, c.key); };
+  const auto second_pass = [&] {
+    for (const auto& c : later) write(c);
+    later.clear();
+  };
   for (std::size_t i = 0; i < table_count; ++i) {
     const auto t = static_cast<table>(i);
+    const bool has_rows = t == table::state || t == table::views;
     memtable_walk at(what.changes->of(t), what.number);
-    for (at.seek({}); at.there(); at.next())
-      if (const auto value = at.value())
-        tx->put(t, at.key(), *value);
-      else
-        tx->erase(t, at.key());
+    std::size_t n = 0;
+    for (at.seek({}); at.there(); at.next(), ++n) {
+      const change c{t, at.key(), at.value()};
+      has_rows&& n % 9 % 2 == 1 ? later.push_back(c) : write(c);
+      if (later.size() == 1024) second_pass();  // while their pages are in the processor's cache
+    }
+    second_pass();
   }
   put_place(*tx, place);
   tx->commit();
@@ -101,7 +113,7 @@ void flusher::refuse() const {
 void flusher::take(std::uint64_t number, std::string_view changes) {
   const std::lock_guard guard(changing_);
   const auto present = now();
-  visit_changes(changes, [&](const change& c) { present->active->insert(c.where, c.key, c.value, number); });
+  present->active->insert_all(changes, number);
   present->active->publish(number);
   memory_bytes_.store(present->bytes(), std::memory_order_relaxed);
 }

@@ -6,8 +6,8 @@
 #include "storage/log/log_recovery.hpp"
 #include "storage/logged/shard.hpp"
 #include "storage/logged/state_place.hpp"
-#include "storage/logged/write_set.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 

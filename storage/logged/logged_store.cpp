@@ -14,7 +14,7 @@
 #include "storage/logged/state_copy.hpp"
 #include "storage/logged/state_place.hpp"
 #include "storage/logged/store_to_read.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
@@ -128,7 +128,7 @@ class logged_transaction final : public transaction {
 
   void commit() override {
     require_open();
-    if (!changes_.empty()) into_.order.commit(changes_);
+    if (!changes_.empty()) into_.order.commit(changes_.view());
     end();
   }
 
@@ -144,7 +144,7 @@ class logged_transaction final : public transaction {
     require_open();
     if (!own_) own_ = std::make_unique<memtable>(0);
     if (std::exchange(indexed_[static_cast<std::size_t>(t)], true)) return;
-    visit_changes(changes_, [&](const change& c) {
+    visit_changes(changes_.view(), [&](const change& c) {
       if (c.where == t) own_->insert(t, c.key, c.value, own_number);
     });
   }
@@ -174,7 +174,7 @@ class logged_transaction final : public transaction {
   committing& into_;
   const store& state_;
   bool open_ = true;
-  std::string changes_;  // encoded
+  wire::writer changes_;
   mutable std::unique_ptr<memtable> own_;
   mutable std::array<bool, table_count> indexed_{};
   mutable std::shared_ptr<const in_memory> memory_;

@@ -6,7 +6,7 @@
 #include "storage/logged/flusher.hpp"
 #include "storage/logged/shard.hpp"
 #include "storage/logged/state_place.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 

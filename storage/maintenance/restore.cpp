@@ -70,7 +70,6 @@ class replay {
     commit_item item;
     item.body = std::move(body);
     if (!record->events.empty() || record->idempotency) derive(item, *record);
-    for (auto& row : item.rows) stamp_row(row.bytes, record->sequence);
     end_ = std::max(end_, record->sequence + record->width());
     item.record = std::move(record);
     batch_.push_back(std::move(item));

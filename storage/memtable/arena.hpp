@@ -16,6 +16,7 @@ class arena {
     const auto rounded = (bytes + alignment - 1) / alignment * alignment;
     if (rounded > left_) return allocate_chunk(rounded);
     auto* const at = free_;
+    __builtin_prefetch(at + std::min<std::size_t>(left_, 1024), 1);
     free_ += rounded;
     left_ -= rounded;
     return at;
@@ -28,7 +29,7 @@ class arena {
   static constexpr std::size_t alignment = 8, first_chunk_bytes = std::size_t{16} << 10U, chunk_bytes_max = std::size_t{256} << 10U;
 
   // What is large gets a chunk of its own, and the one in use goes on being used. Chunks grow, so that little takes little.
-  void* allocate_chunk(std::size_t rounded) {
+  [[gnu::noinline]] void* allocate_chunk(std::size_t rounded) {
     const bool own = rounded > chunk_bytes_ / 4;
     const auto size = own ? rounded : chunk_bytes_;
     if (!own) chunk_bytes_ = std::min(2 * chunk_bytes_, chunk_bytes_max);

@@ -14,6 +14,7 @@
 #include "storage/memtable/arena.hpp"
 #include "storage/memtable/skip_list.hpp"
 #include "storage/store.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
@@ -27,6 +28,26 @@ class memtable {
   /// A change of the commit `number`; nothing where the key is erased. Nobody sees it before it is published.
   void insert(table t, std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
     lists_[static_cast<std::size_t>(t)].insert(key, value, number);
+  }
+  /// Those of a write set. Throws decode_error.
+  void insert_all(std::string_view changes, std::uint64_t number) {
+    std::vector<change> of_one_table;
+    std::vector<key_prefix> prefixes;
+    of_one_table.reserve(changes.size() / 128);
+    prefixes.reserve(of_one_table.capacity());
+    const auto insert_these = [&] {
+      if (of_one_table.empty()) return;
+      of(of_one_table.front().where).prefetch(prefixes);
+      for (const auto& c : of_one_table) insert(c.where, c.key, c.value, number);
+      of_one_table.clear();
+      prefixes.clear();
+    };
+    visit_changes(changes, [&](const change& c) {
+      if (!of_one_table.empty() && of_one_table.front().where != c.where) insert_these();
+      of_one_table.push_back(c);
+      prefixes.push_back(key_prefix::of(c.key));
+    });
+    insert_these();
   }
   /// All commits up to this one are there.
   void publish(std::uint64_t number) noexcept { published_.store(number, std::memory_order_release); }

@@ -7,27 +7,15 @@
 
 namespace crema::storage {
 
-skip_list::beginning skip_list::beginning::of(std::string_view key) noexcept {
-  std::uint64_t parts[2] = {};
-  std::memcpy(parts, key.data(), std::min(key.size(), sizeof parts));
-  return {__builtin_bswap64(parts[0]), __builtin_bswap64(parts[1])};
-}
-
 skip_list::skip_list(arena& memory) : memory_(memory), head_(make_node({}, height_max)) { before_.fill(head_); }
 
 skip_list::node* skip_list::make_node(std::string_view key, std::size_t height) {
-  auto* const at =
-      static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * (sizeof(node::pointer) + sizeof(beginning)) + key.size()));
+  auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * sizeof(node::level_link) + key.size()));
   auto* const made = new (at) node;
   made->key_size_ = static_cast<std::uint32_t>(key.size());
   made->height_ = static_cast<std::uint32_t>(height);
-  auto* const links = at + sizeof(node);
-  auto* const beginnings = links + height * sizeof(node::pointer);
-  for (std::size_t i = 0; i < height; ++i) {
-    new (links + i * sizeof(node::pointer)) node::pointer(nullptr);
-    new (beginnings + i * sizeof(beginning)) beginning;
-  }
-  if (!key.empty()) std::memcpy(beginnings + height * sizeof(beginning), key.data(), key.size());
+  std::uninitialized_default_construct_n(made->links(), height);
+  if (!key.empty()) std::memcpy(static_cast<void*>(made->links() + height), key.data(), key.size());
   return made;
 }
 
@@ -43,8 +31,8 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   return made;
 }
 
-void skip_list::insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
-  const auto own = beginning::of(key);
+[[gnu::flatten]] void skip_list::insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
+  const auto own = key_prefix::of(key);
   if (auto* const there = find(key, own)) {
     const auto* const newest = there->newest_.load(std::memory_order_relaxed);
     there->newest_.store(make_version(value, number, newest), std::memory_order_release);
@@ -56,22 +44,23 @@ void skip_list::insert(std::string_view key, std::optional<std::string_view> val
   for (std::size_t level = 0; level < height; ++level) {
     auto& before = before_[level]->link(level);
     made->link(level).store(before.load(std::memory_order_relaxed), std::memory_order_relaxed);
-    made->beginning_behind(level) = std::exchange(before_[level]->beginning_behind(level), own);
+    made->prefix_behind(level) = std::exchange(before_[level]->prefix_behind(level), own);
     before.store(made, std::memory_order_release);
+    before_[level] = made;
   }
 }
 
 // From where the last key was, as far up as it takes to pass what lies between: neighbours are found without a search from the top.
-skip_list::node* skip_list::find(std::string_view key, beginning wanted) {
+skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   // The next node on this level, where its key is smaller.
   const auto next_before = [&](node* at, std::size_t level) -> node* {
     auto* const next = at->link(level).load(std::memory_order_relaxed);
     if (next == nullptr) return nullptr;
-    const auto& its = at->beginning_behind(level);
+    const auto& its = at->prefix_behind(level);
     return its < wanted || (its == wanted && next->key() < key) ? next : nullptr;
   };
   std::size_t level = 0;
-  if (before_[0] != head_ && before_[0]->key() >= key) {
+  if (!(std::exchange(last_, wanted) < wanted) && before_[0] != head_ && before_[0]->key() >= key) {
     before_.fill(head_);
     level = height_max - 1;
   } else {
@@ -90,7 +79,30 @@ skip_list::node* skip_list::find(std::string_view key, beginning wanted) {
     if (level == 0) break;
   }
   auto* const found = before_[0]->link(0).load(std::memory_order_relaxed);
-  return found != nullptr && before_[0]->beginning_behind(0) == wanted && found->key() == key ? found : nullptr;
+  return found != nullptr && before_[0]->prefix_behind(0) == wanted && found->key() == key ? found : nullptr;
+}
+
+// A search waits for memory at each node. Here all keys go down together, breadth first, so their waits overlap.
+void skip_list::prefetch(std::span<const key_prefix> keys) const {
+  if (keys.size() < 16 || !std::is_sorted(keys.begin(), keys.end())) return;
+  struct search {
+    node* at;
+    std::size_t levels;
+    std::span<const key_prefix> keys;
+  };
+  std::vector<search> all{{head_, height_max, keys}};
+  all.reserve(2 * keys.size());
+  for (std::size_t i = 0; i < all.size(); ++i)
+    for (auto s = all[i]; s.levels > 0 && !s.keys.empty(); --s.levels) {
+      auto* const next = s.at->link(s.levels - 1).load(std::memory_order_relaxed);
+      if (next == nullptr) continue;
+      const auto beyond = std::upper_bound(s.keys.begin(), s.keys.end(), s.at->prefix_behind(s.levels - 1));
+      if (beyond == s.keys.end() && s.levels > 1) continue;
+      __builtin_prefetch(next);
+      __builtin_prefetch(next->links() + s.levels);
+      if (beyond != s.keys.end()) all.push_back({next, s.levels, {beyond, s.keys.end()}});
+      s.keys = {s.keys.begin(), beyond};
+    }
 }
 
 // One in four is a level higher than the others.

@@ -3,7 +3,7 @@
 // Problem: a reader wants the state of one commit while the next one is being written. Solution: nothing is changed in place or freed. A
 // key that is new becomes a node, linked from the lowest level to its highest; a value that is new becomes a version in front of those
 // of its key. A reader follows pointers that were stored with release, and passes over versions that are newer than its own.
-// The writer compares beginnings of keys, which lie beside the links to them: so it rarely looks at a node that it only passes, and that is
+// The writer compares prefixes of keys, which lie beside the links to them: so it rarely looks at a node that it only passes, and that is
 // in no cache.
 // After Pugh, "Skip lists: a probabilistic alternative to balanced trees" (1990), as LevelDB and others use it.
 //
@@ -12,24 +12,18 @@
 
 #include <array>
 #include <atomic>
-#include <compare>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
+#include "storage/key_prefix.hpp"
 #include "storage/memtable/arena.hpp"
 
 namespace crema::storage {
 
 class skip_list {
  public:
-  /// The first bytes of a key, as numbers that compare as it does. What it lacks is zero: keys with equal ones may differ.
-  struct beginning {
-    std::uint64_t first = 0, second = 0;
-    static beginning of(std::string_view key) noexcept;
-    friend auto operator<=>(const beginning&, const beginning&) = default;
-  };
-
   /// A value that a key had from this version on.
   class version {
    public:
@@ -50,7 +44,7 @@ class skip_list {
 
   class node {
    public:
-    std::string_view key() const noexcept { return {reinterpret_cast<const char*>(beginnings() + height_), key_size_}; }
+    std::string_view key() const noexcept { return {reinterpret_cast<const char*>(links() + height_), key_size_}; }
     /// The newest that is at most `number`, or null.
     const version* at(std::uint64_t number) const noexcept {
       const auto* v = newest_.load(std::memory_order_acquire);
@@ -61,17 +55,18 @@ class skip_list {
 
    private:
     friend class skip_list;
-    using pointer = std::atomic<node*>;
-    const pointer* links() const noexcept { return reinterpret_cast<const pointer*>(this + 1); }
-    const pointer& link(std::size_t level) const noexcept { return links()[level]; }
-    pointer& link(std::size_t level) noexcept { return reinterpret_cast<pointer*>(this + 1)[level]; }
-    const beginning* beginnings() const noexcept { return reinterpret_cast<const beginning*>(links() + height_); }
-    beginning& beginning_behind(std::size_t level) noexcept { return const_cast<beginning*>(beginnings())[level]; }
+    struct level_link {
+      std::atomic<node*> to{nullptr};
+      key_prefix prefix;  // of the key there; for the writer alone
+    };
+    level_link* links() const noexcept { return reinterpret_cast<level_link*>(const_cast<node*>(this) + 1); }
+    std::atomic<node*>& link(std::size_t level) const noexcept { return links()[level].to; }
+    key_prefix& prefix_behind(std::size_t level) noexcept { return links()[level].prefix; }
 
     std::atomic<const version*> newest_{nullptr};
     std::uint32_t key_size_ = 0;
     std::uint32_t height_ = 0;
-    // Behind it: the links, from the lowest level up; the beginning of the key behind each of them, for the writer alone; its own key.
+    // Behind it: the links, from the lowest level up, and its key.
   };
 
   /// The list lives as long as its memory.
@@ -79,6 +74,8 @@ class skip_list {
 
   /// `value`: nothing where the key is erased. Numbers never fall. Keys that come in order are found from where the last one was.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
+  /// For the writer: brings the ways to these keys into the processor's cache, if they are many and in order. Changes nothing.
+  void prefetch(std::span<const key_prefix> keys) const;
 
   // What the writer adds meanwhile may be missed: its versions are newer than any that were there when the reader began.
   const node* first() const noexcept { return head_->next(); }
@@ -92,12 +89,13 @@ class skip_list {
 
   node* make_node(std::string_view key, std::size_t height);
   const version* make_version(std::optional<std::string_view> value, std::uint64_t number, const version* older);
-  node* find(std::string_view key, beginning wanted);  // sets before_; the node of the key, or null
+  node* find(std::string_view key, key_prefix wanted);  // sets before_; the node of the key, or null
   std::size_t random_height() noexcept;
 
   arena& memory_;
   node* const head_;
-  path before_;  // of the last key inserted
+  path before_;      // of what would follow the last key inserted, or of that key itself
+  key_prefix last_;  // of that key
   std::uint64_t random_ = 0x9E3779B97F4A7C15ULL;
 };
 

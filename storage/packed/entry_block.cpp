@@ -66,6 +66,7 @@ class entry_walk {
     const bool number = (how.flags & ends_in_number) != 0;
     if (how.shared > size_ || how.shared + how.rest.size() + (number ? number_bytes : 0) > max_key_bytes)
       throw decode_error("a block of entries has a key that cannot be");
+    continues_ = how.flags == ends_in_number && how.rest.empty() && how.shared + number_bytes == size_;
     size_ = how.shared;
     for (const char c : how.rest) key_[size_++] = c;  // a few
     if (number) {
@@ -82,6 +83,7 @@ class entry_walk {
   }
   std::string_view key() const noexcept { return {key_, size_}; }
   std::string_view value() const noexcept { return value_; }
+  bool continues() const noexcept { return continues_; }
 
  private:
   struct shape {
@@ -121,6 +123,7 @@ class entry_walk {
   std::size_t size_ = 0;
   char number_value_[number_bytes];
   std::string_view value_;
+  bool continues_ = false;
 };
 
 }  // namespace
@@ -132,17 +135,17 @@ void entry_block::clear() noexcept {
 
 entry_block::piece entry_block::keep(std::string_view bytes) {
   const piece p{static_cast<std::uint32_t>(text_.size()), static_cast<std::uint32_t>(bytes.size())};
-  text_.append(bytes);
+  if (!bytes.empty()) std::memcpy(text_.extend(bytes.size()), bytes.data(), bytes.size());
   return p;
 }
 
-void entry_block::load(std::string_view encoded) {
+[[gnu::flatten]] void entry_block::load(std::string_view encoded) {
   clear();
   text_.reserve(encoded.size() * 4);
   entry_walk in(encoded);
   while (in.next()) {
     const auto key = keep(in.key());
-    entries_.push_back({key, keep(in.value())});
+    entries_.push_back({key, keep(in.value()), in.continues()});
   }
 }
 
@@ -153,7 +156,8 @@ std::size_t entry_block::lower_bound(std::string_view key) const noexcept {
 }
 
 void entry_block::put(std::string_view key, std::string_view value) {
-  const auto i = lower_bound(key);
+  const auto i = empty() || this->key(size() - 1) < key ? size() : lower_bound(key);
+  if (i < size()) entries_[i].continues = false;
   if (i < size() && this->key(i) == key) {
     entries_[i].value = keep(value);
     return;
@@ -166,22 +170,30 @@ bool entry_block::erase(std::string_view key) {
   const auto i = lower_bound(key);
   if (i == size() || this->key(i) != key) return false;
   entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
+  if (i < size()) entries_[i].continues = false;
   return true;
 }
 
-std::string entry_block::encode(std::size_t first, std::size_t bytes_max, std::size_t& next) const {
+[[gnu::flatten]] std::string entry_block::encode(std::size_t first, std::size_t bytes_max, std::size_t& next) const {
   entry_writer out;
   for (next = first; next < size(); ++next)
-    if (!out.add(key(next), value(next), next == first ? std::numeric_limits<std::size_t>::max() : bytes_max)) break;
+    if (!out.add(key(next), value(next), next == first ? std::numeric_limits<std::size_t>::max() : bytes_max,
+                 next > first && entries_[next].continues))
+      break;
   return out.finish();
 }
 
-bool entry_writer::add(std::string_view key, std::string_view value, std::size_t bytes_max) {
+bool entry_writer::add(std::string_view key, std::string_view value, std::size_t bytes_max, bool continues) {
   const auto end = body_.size();
   const auto number_before = number_;
-  put_entry(key, value);
+  if (continues) {
+    put_shape(key.size() - number_bytes, {}, ends_in_number);
+    put_number(number_in({key.end() - number_bytes, key.end()}));
+  } else {
+    put_entry(key, value);
+  }
   if (body_.size() > bytes_max) {
-    body_.resize(end);
+    body_.clear(end);
     number_ = number_before;
     return false;
   }
@@ -201,11 +213,11 @@ void entry_writer::put_entry(std::string_view key, std::string_view value) {
   if (is_short(number_value))
     put_number(number_value);
   else if (!value.empty())
-    wire::put_bytes(body_, value);
+    body_.bytes(value);
 }
 
 void entry_writer::put_number(std::uint64_t n) {
-  wire::put_varint(body_, difference(n, number_));
+  body_.varint(difference(n, number_));
   number_ = n;
 }
 
@@ -217,23 +229,23 @@ void entry_writer::put_shape(std::size_t shared, std::string_view rest, unsigned
     if (back == 0 || back > kept) continue;
     const auto& earlier = shapes_[(count_ - back) % shapes_kept];
     if (earlier.shared != shared || earlier.flags != flags || earlier.length != rest.size()) continue;
-    if (body_.compare(earlier.at, earlier.length, rest) != 0) continue;
+    if (!rest.empty() && std::memcmp(body_.data() + earlier.at, rest.data(), rest.size()) != 0) continue;
     here = earlier;
     distance_ = back;
-    return wire::put_varint(body_, back << 1U | 1U);
+    return body_.varint(back << 1U | 1U);
   }
-  wire::put_varint(body_, shared << 1U);
-  wire::put_varint(body_, rest.size() << flag_bits | flags);
+  body_.varint(shared << 1U);
+  body_.varint(rest.size() << flag_bits | flags);
   here = {static_cast<std::uint32_t>(body_.size()), static_cast<std::uint16_t>(rest.size()), static_cast<std::uint8_t>(shared),
           static_cast<std::uint8_t>(flags)};
-  body_.append(rest);
+  body_.raw(rest);
 }
 
 std::string entry_writer::finish() const {
   std::string out;
   out.reserve(body_.size() + 2);
   wire::put_varint(out, count_);
-  return out.append(body_);
+  return out.append(body_.view());
 }
 
 std::optional<std::string> find_in_block(std::string_view encoded, std::string_view key) {

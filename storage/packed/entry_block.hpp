@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "behaviors/core/codec.hpp"
+
 namespace crema::storage {
 
 /// A block that is read or changed as a whole. Views of keys and values die with the next load, put or clear.
@@ -39,11 +41,12 @@ class entry_block {
   };
   struct entry {
     piece key, value;
+    bool continues = false;  // it differs from the entry before only in the number at its end, and has no value
   };
-  std::string_view view(piece p) const noexcept { return std::string_view(text_).substr(p.at, p.size); }
+  std::string_view view(piece p) const noexcept { return {text_.view().data() + p.at, p.size}; }
   piece keep(std::string_view bytes);
 
-  std::string text_;
+  wire::writer text_;
   std::vector<entry> entries_;
 };
 
@@ -54,7 +57,8 @@ class entry_writer {
   static constexpr std::size_t shapes_kept = 16;
 
   /// False, and nothing happened: with it, all entries would take more than `bytes_max`. The key must live until the next call.
-  bool add(std::string_view key, std::string_view value, std::size_t bytes_max);
+  /// `continues`: it is known to differ from the key before only in a short number at its end, and to have no value.
+  bool add(std::string_view key, std::string_view value, std::size_t bytes_max, bool continues = false);
   std::string finish() const;
 
  private:
@@ -69,7 +73,7 @@ class entry_writer {
   void put_shape(std::size_t shared, std::string_view rest, unsigned flags);
   void put_number(std::uint64_t n);
 
-  std::string body_;
+  wire::writer body_;
   std::string_view before_;
   std::size_t count_ = 0;
   std::uint64_t number_ = 0;  // the last one

@@ -124,8 +124,8 @@ class block_writer {
   // One that is too large becomes full ones where it has grown at its end, as it will again; otherwise equal ones, with room in each.
   void write_block() {
     std::size_t next = 0;
-    const auto whole = block_.encode(0, std::numeric_limits<std::size_t>::max(), next);
-    if (whole.size() <= bytes_max_) return below_.put(packed_table, from_, whole);
+    const auto whole = block_.encode(0, appended_ ? bytes_max_ : std::numeric_limits<std::size_t>::max(), next);
+    if (next == block_.size() && whole.size() <= bytes_max_) return below_.put(packed_table, from_, whole);
     const auto parts = appended_ ? 1 : (whole.size() + bytes_max_ - 1) / bytes_max_;
     for (std::size_t first = 0, n = 1; first < block_.size(); first = next, ++n) {
       const auto part = block_.encode(first, n < parts ? whole.size() / parts : bytes_max_, next);

@@ -19,15 +19,22 @@ constexpr char index_decimal = 2;
 // Texts from this length on are cut and told apart by a hash, so that a key stays below max_key_bytes.
 constexpr std::size_t index_text_max = 96;
 
-// Bytes that most keys of an index, and most rows, have room in.
-constexpr std::size_t index_key_usual = 64;
-constexpr std::size_t row_usual = 128;
+template <class Int>
+void write_big_endian(char* to, Int v) {
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < sizeof(Int); ++i) to[i] = static_cast<char>(v >> (8U * (sizeof(Int) - 1 - i)));
+}
 
 template <class Int>
 void put_big_endian(std::string& out, Int v) {
   char bytes[sizeof(Int)];
-  for (std::size_t i = 0; i < sizeof(Int); ++i) bytes[i] = static_cast<char>(v >> (8U * (sizeof(Int) - 1 - i)));
+  write_big_endian(bytes, v);
   out.append(bytes, sizeof(Int));
+}
+
+template <class Int>
+void put_big_endian(wire::writer& out, Int v) {
+  write_big_endian(out.extend(sizeof(Int)), v);
 }
 
 std::uint64_t read_big_endian(std::string_view bytes) {
@@ -38,24 +45,39 @@ std::uint64_t read_big_endian(std::string_view bytes) {
 
 char mark_of(const scalar& present) { return std::holds_alternative<decimal>(present) ? index_decimal : index_present; }
 
-void put_index_value(std::string& out, const scalar& s) {
+void put_index_value(wire::writer& out, const scalar& s) {
   if (const auto* text = std::get_if<std::string_view>(&s)) {
-    out.append(text->substr(0, index_text_max));
-    out.push_back('\0');  // texts hold no NUL (checked at the edge): "ab" sorts before "abc"
+    out.raw(text->substr(0, index_text_max));
+    out.byte(0);  // texts hold no NUL (checked at the edge): "ab" sorts before "abc"
     if (text->size() >= index_text_max) put_big_endian(out, checksum(*text, 0));
     return;
   }
-  out.push_back(std::holds_alternative<std::monostate>(s) ? index_null : mark_of(s));
-  if (const auto* b = std::get_if<bool>(&s))
-    out.append(ordered_key(std::int64_t{*b}));
-  else
-    out.append(ordered_key(s));
+  out.byte(std::holds_alternative<std::monostate>(s) ? index_null : mark_of(s));
+  const auto* const b = std::get_if<bool>(&s);
+  out.raw(ordered_key(b != nullptr ? std::int64_t{*b} : s));
 }
 
-void put_owner(std::string& out, const index_owner& o) {
-  out.push_back(o.kind);
+void put_owner(wire::writer& out, const index_owner& o) {
+  out.byte(o.kind);
   put_big_endian(out, o.index);
-  out.push_back(static_cast<char>(o.finder));
+  out.byte(o.finder);
+}
+
+// The value stands before the owner: what different collections hold of one phone number lies in one page, so that an order
+// touches one page of this table instead of one a finder.
+template <class ValueAt>
+void put_index_values(wire::writer& out, collection_ref c, std::size_t finder, bool range, std::size_t count, ValueAt value_at) {
+  const index_owner owner{c.view ? 'v' : 's', c.index, static_cast<std::uint8_t>(finder)};
+  if (range) {
+    out.byte(index_by_range);
+    put_owner(out, owner);
+  }
+  for (std::size_t i = 0; i < count; ++i) {
+    const scalar s = value_at(i);
+    if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
+    put_index_value(out, s);
+    if (i == 0 && !range) put_owner(out, owner);
+  }
 }
 
 constexpr std::size_t owner_length = 4;
@@ -85,9 +107,10 @@ std::string collection_prefix(collection_ref c) {
 }
 
 std::string row_key(collection_ref c, std::uint64_t id) {
-  auto k = collection_prefix(c);
-  put_big_endian(k, id);
-  return k;
+  char k[10];
+  write_big_endian(k, c.index);
+  write_big_endian(k + 2, id);
+  return {k, sizeof k};
 }
 
 std::string lane_prefix(lane l) {
@@ -98,10 +121,12 @@ std::string lane_prefix(lane l) {
 }
 
 std::string outbox_key(const outbox_ref& r) {
-  auto k = lane_prefix(r.where);
-  put_big_endian(k, r.id.sequence);
-  put_big_endian(k, r.id.index);
-  return k;
+  char k[16];
+  write_big_endian(k, r.where.context);
+  write_big_endian(k + 2, r.where.partition);
+  write_big_endian(k + 4, r.id.sequence);
+  write_big_endian(k + 12, r.id.index);
+  return {k, sizeof k};
 }
 
 outbox_ref parse_outbox_key(std::string_view key) {
@@ -133,19 +158,20 @@ std::uint64_t tail_number(std::string_view key) {
   return read_big_endian(key.substr(key.size() - 8));
 }
 
-std::string encode_row(const row_header& header, const value& row) {
-  std::string out;
-  out.reserve(row_usual);
-  wire::put_fixed64(out, header.sequence);
-  wire::put_varint(out, header.version);
-  wire::put_varint(out, row.type().version);
+void encode_row(const row_header& header, const value& row, wire::writer& out) {
+  out.fixed64(header.sequence);
+  out.varint(header.version);
+  out.varint(row.type().version);
   encode_fields(row.type(), row.data(), out);
-  return out;
 }
 
-void stamp_row(std::string& row_bytes, std::uint64_t sequence) noexcept {
-  for (std::size_t i = 0; i < 8 && i < row_bytes.size(); ++i) row_bytes[i] = static_cast<char>(sequence >> (8 * i));
+std::string encode_row(const row_header& header, const value& row) {
+  wire::writer out;
+  encode_row(header, row, out);
+  return out.str();
 }
+
+void stamp_row(char* row, std::uint64_t sequence) noexcept { write_big_endian(row, __builtin_bswap64(sequence)); }
 
 row_header decode_row_header(std::string_view bytes) {
   wire::reader in(bytes);
@@ -166,22 +192,10 @@ stored_row decode_row(const record_type& type, std::uint64_t id, std::string_vie
   return r;
 }
 
-// The value stands before the owner: what different collections hold of one phone number lies in one page, so that an order
-// touches one page of this table instead of one a finder.
 std::string index_prefix(collection_ref c, std::size_t finder, const std::vector<scalar>& arguments, bool range) {
-  const index_owner owner{c.view ? 'v' : 's', c.index, static_cast<std::uint8_t>(finder)};
-  std::string k;
-  k.reserve(index_key_usual);
-  if (range) {
-    k.push_back(index_by_range);
-    put_owner(k, owner);
-  }
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    if (i == 0 && !range) k.push_back(std::holds_alternative<std::string_view>(arguments[0]) ? index_by_text : index_by_number);
-    put_index_value(k, arguments[i]);
-    if (i == 0 && !range) put_owner(k, owner);
-  }
-  return k;
+  wire::writer k;
+  put_index_values(k, c, finder, range, arguments.size(), [&](std::size_t i) { return arguments[i]; });
+  return k.str();
 }
 
 index_owner owner_of(std::string_view index_key) {
@@ -206,17 +220,26 @@ std::string present_mark(const scalar& s) {
   return std::holds_alternative<std::string_view>(s) ? std::string() : std::string(1, mark_of(s));
 }
 
+bool has_index_key(const resource_declaration& resource, std::size_t finder, const value& row) {
+  const auto& f = resource.finders[finder];
+  return row && !f.sum_of && (f.among.empty() || f.finds(resource.row->fields[f.fields.front()].get(row.data())));
+}
+
+void put_index_key(wire::writer& out, collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
+                   const value& row) {
+  const auto& f = resource.finders[finder];
+  put_index_values(out, c, finder, f.up_to, f.fields.size(),
+                   [&](std::size_t i) { return resource.row->fields[f.fields[i]].get(row.data()); });
+  put_big_endian(out, id);
+}
+
 std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row) {
   std::vector<std::string> keys;
-  keys.reserve(resource.finders.size());
   for (std::size_t i = 0; i < resource.finders.size(); ++i) {
-    if (resource.finders[i].sum_of) continue;
-    std::vector<scalar> values;
-    for (const auto f : resource.finders[i].fields) values.push_back(resource.row->fields[f].get(row.data()));
-    if (!resource.finders[i].finds(values.front())) continue;
-    auto key = index_prefix(c, i, values, resource.finders[i].up_to);
-    put_big_endian(key, id);
-    keys.push_back(std::move(key));
+    if (!has_index_key(resource, i, row)) continue;
+    wire::writer key;
+    put_index_key(key, c, resource, i, id, row);
+    keys.push_back(key.str());
   }
   return keys;
 }
@@ -227,10 +250,11 @@ bool index_key_in_sequence(std::string_view key) {
 }
 
 std::string unique_key(std::uint16_t context, std::string_view key) {
-  std::string k(1, index_by_text);
+  wire::writer k;
+  k.byte(index_by_text);
   put_index_value(k, key);
   put_owner(k, {'k', context, 0});
-  return k;
+  return k.str();
 }
 
 std::string_view next_sequence_key() noexcept { return "sequence"; }

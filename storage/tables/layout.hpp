@@ -36,9 +36,10 @@ struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
   std::uint64_t version = 0;
 };
+void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
 /// Sets the sequence in a row that was encoded before its record got one.
-void stamp_row(std::string& row_bytes, std::uint64_t sequence) noexcept;
+void stamp_row(char* row, std::uint64_t sequence) noexcept;
 row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
 
@@ -62,6 +63,10 @@ std::string_view index_group(std::string_view key) noexcept;
 std::string_view index_groups_begin() noexcept;
 /// What comes after the part of the fields before, where this value is not null: null sorts before it and has no "at most".
 std::string present_mark(const scalar& s);
+/// Whether this finder can find the row, which may be empty. Only then does it have a key.
+bool has_index_key(const resource_declaration& resource, std::size_t finder, const value& row);
+void put_index_key(wire::writer& out, collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
+                   const value& row);
 std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row);
 /// The key of a number that is its row's own: such keys come one behind the other, as numbers are allocated.
 bool index_key_in_sequence(std::string_view key);

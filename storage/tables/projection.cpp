@@ -1,12 +1,14 @@
 #include "storage/tables/projection.hpp"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <stdexcept>
-#include <unordered_map>
 
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/rows.hpp"
+#include "storage/tables/used_numbers.hpp"
 
 namespace crema::storage {
 
@@ -39,27 +41,25 @@ class projection::overlay final {
   };
 
   commit_item take() {
-    commit_item item;
-    item.rows.reserve(rows_.size());
-    for (auto& [key, e] : rows_) {
-      const collection_ref where{true, key.first};
-      item.rows.push_back({where, key.second, e.row ? encode_row({0, ++e.version}, e.row) : std::string()});
+    auto item = std::exchange(item_, {});
+    for (const auto& e : rows_) {
+      put_row(item, e.where, e.id, e.version + 1, e.row);
       const int delta = static_cast<int>(static_cast<bool>(e.row)) - static_cast<int>(e.was_there);
-      if (delta != 0) item.row_delta.emplace_back(where, delta);
-    }
-    while (!index_.empty()) {
-      auto changed = index_.extract(index_.begin());
-      (changed.mapped() ? item.index_put : item.index_erase).push_back(std::move(changed.key()));
+      if (delta != 0) item.row_delta.emplace_back(e.where, delta);
     }
     for (const auto& [view, n] : numbers_) item.meta.emplace_back(view_number_key(view), number_key(n));
     rows_.clear();
+    places_.clear();
     numbers_.clear();
+    forget_index();
     return item;
   }
 
  private:
   struct entry {
-    value row;
+    collection_ref where;
+    std::uint64_t id = 0;
+    value row = {};
     std::uint64_t version = 0;
     bool was_there = false;
   };
@@ -68,58 +68,77 @@ class projection::overlay final {
     std::uint64_t id = 0;  // 0: there is none
     value row;
   };
+  struct text_hash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  using last_rows = boost::unordered_flat_map<std::string, last_row, text_hash, std::equal_to<>>;
   static constexpr std::size_t remembered_max = 16384;  // some 6 MB; then all are forgotten
 
+  // Dies with the next call.
   entry& find(const view_declaration& view, std::uint64_t id) {
-    const auto [at, fresh] = rows_.try_emplace({view.index, id});
-    auto& highest = highest_of(view);
-    if (fresh && id <= highest) {
-      const collection_ref where{true, view.index};
-      if (const auto bytes = snapshot_->get(table::views, row_key(where, id))) {
+    const auto [at, fresh] = places_.try_emplace({view.index, id}, rows_.size());
+    if (!fresh) return rows_[at->second];
+    auto& e = rows_.emplace_back(entry{{true, view.index}, id});
+    auto& used = used_in(view);
+    if (used.may_have(id))
+      if (const auto bytes = snapshot_->get(table::views, row_key(e.where, id))) {
         auto stored = decode_row(*view.resource.row, id, *bytes);
-        at->second = {std::move(stored.row), stored.version, true};
+        e = {e.where, id, std::move(stored.row), stored.version, true};
       }
-    }
-    highest = std::max(highest, id);
-    return at->second;
+    used.add(id);
+    return e;
   }
 
-  // No row of the view has a higher number: most rows are new ones at the end, and need not be looked for.
-  std::uint64_t& highest_of(const view_declaration& view) {
-    const auto [at, fresh] = highest_.try_emplace(view.index);
+  // Most rows are new ones at the end, and need not be looked for.
+  used_numbers& used_in(const view_declaration& view) {
+    const auto [at, fresh] = used_.try_emplace(view.index);
     if (fresh) {
       const auto prefix = collection_prefix({true, view.index});
       const auto c = snapshot_->open(table::views);
-      if (c->seek_before(after_prefix(prefix)) && c->key().starts_with(prefix)) at->second = tail_number(c->key());
+      if (c->seek_before(after_prefix(prefix)) && c->key().starts_with(prefix)) at->second.add_all_up_to(tail_number(c->key()));
     }
     return at->second;
   }
 
   value get(const view_declaration& view, std::uint64_t id) { return find(view, id).row; }
 
-  // Keys that stay are not written again: what a row is found by hardly ever changes.
   void put(const view_declaration& view, std::uint64_t id, value row) {
     auto& e = find(view, id);
-    const auto keys_of = [&](const value& r) {
-      return r ? index_keys({true, view.index}, view.resource, id, r) : std::vector<std::string>{};
-    };
-    const auto old_keys = keys_of(e.row);
+    derive_index(item_, e.where, view.resource, id, e.row, row);
+    for (const auto& owner : asked_) {
+      if (owner.index != view.index) continue;
+      if (!is_found_alike(view.resource, owner.finder, e.row, row))
+        if (const auto known = remembered(view, owner.finder, e.row); known != last_rows_.end() && known->second.id == id)
+          last_rows_.erase(known);
+      if (const auto known = remembered(view, owner.finder, row); known != last_rows_.end() && known->second.id <= id)
+        known->second = {id, row};
+    }
     e.row = std::move(row);
-    auto new_keys = keys_of(e.row);
-    for (const auto& k : old_keys) {
-      if (std::find(new_keys.begin(), new_keys.end(), k) != new_keys.end()) continue;
-      index_[k] = false;
-      if (const auto known = remembered(k); known != last_rows_.end() && known->second.id == id) last_rows_.erase(known);
-    }
-    for (auto& k : new_keys) {
-      if (const auto known = remembered(k); known != last_rows_.end() && known->second.id <= id) known->second = {id, e.row};
-      if (std::find(old_keys.begin(), old_keys.end(), k) == old_keys.end()) index_[std::move(k)] = true;
-    }
   }
 
-  std::unordered_map<std::string, last_row>::iterator remembered(const std::string& index_key) {
-    if (std::find(asked_.begin(), asked_.end(), owner_of(index_key)) == asked_.end()) return last_rows_.end();
-    return last_rows_.find(index_key.substr(0, index_key.size() - sizeof(std::uint64_t)));
+  last_rows::iterator remembered(const view_declaration& view, std::size_t finder, const value& row) {
+    if (!has_index_key(view.resource, finder, row)) return last_rows_.end();
+    key_.clear();
+    put_index_key(key_, {true, view.index}, view.resource, finder, 0, row);
+    return last_rows_.find(key_.view().substr(0, key_.size() - sizeof(std::uint64_t)));
+  }
+
+  bool is_asked(const index_owner& owner) const { return std::find(asked_.begin(), asked_.end(), owner) != asked_.end(); }
+
+  // Changed entries are put in order only when somebody searches them.
+  void update_index(const index_owner& asked) {
+    if (!is_asked(asked)) {
+      asked_.push_back(asked);
+      forget_index();
+    }
+    visit_changes(item_.changes.view().substr(std::exchange(indexed_bytes_, item_.changes.size())), [this](const change& c) {
+      if (is_asked(owner_of(c.key))) index_[std::string(c.key)] = c.value.has_value();
+    });
+  }
+
+  void forget_index() {
+    index_.clear();
+    indexed_bytes_ = 0;
   }
 
   std::uint64_t next_id(const view_declaration& view) {
@@ -137,12 +156,12 @@ class projection::overlay final {
     auto prefix = index_prefix({true, view.index}, owner.finder, arguments, at->up_to);
     if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second.row;
 
+    update_index(owner);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
     const auto found = key.empty() ? last_row{} : last_row{tail_number(key), get(view, tail_number(key))};
     // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments.
     if (arguments.size() == at->fields.size() && store_.may_have(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
-      if (std::find(asked_.begin(), asked_.end(), owner) == asked_.end()) asked_.push_back(owner);
       last_rows_.emplace(std::move(prefix), found);
     }
     return found.row;
@@ -173,12 +192,16 @@ class projection::overlay final {
   const store& store_;
   const shard_place in_;
   std::unique_ptr<snapshot> snapshot_;
-  std::map<std::pair<std::uint16_t, std::uint64_t>, entry> rows_;
-  std::map<std::string, bool> index_;
-  std::unordered_map<std::string, last_row> last_rows_;  // what last() found, by index prefix: nobody else writes these views
-  std::vector<index_owner> asked_;                       // the finders of those
+  std::vector<entry> rows_;
+  boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, std::size_t> places_;  // in rows_, by view and number
+  commit_item item_;                                                                        // with the index entries so far
+  std::vector<index_owner> asked_;                                                          // the finders that last() was asked for
+  std::map<std::string, bool> index_;  // their entries in item_, and whether each stays …
+  std::size_t indexed_bytes_ = 0;      // … up to here
+  last_rows last_rows_;                // what last() found, by index prefix: nobody else writes these views
+  wire::writer key_;                   // kept for its memory
   std::map<std::uint16_t, std::uint64_t> numbers_;
-  std::map<std::uint16_t, std::uint64_t> highest_;  // by view, for as long as this lives
+  std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
 };
 
 namespace {

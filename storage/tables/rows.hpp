@@ -33,4 +33,12 @@ void derive_same_row(commit_item& item, const aggregate_before& before);
 /// Applies the events to the state, in place. Throws std::logic_error where the context cannot fold one.
 void fold(const context_declaration& context, void* state, const std::vector<value>& events);
 
+/// An empty `row` is erased.
+void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row);
+/// Whether both rows are there, and have the same values in the fields of this finder.
+bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
+/// The index entries that go and come with a row's change. Either row may be empty.
+void derive_index(commit_item& item, collection_ref where, const resource_declaration& resource, std::uint64_t id, const value& before,
+                  const value& after);
+
 }  // namespace crema::storage

@@ -7,10 +7,14 @@
 
 namespace crema::storage {
 
+shown_records::shown_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
+  for (const auto* const v : views_)
+    for (const auto& p : v->projections) wanted_.push_back(p.event);
+}
+
 bool shown_records::is_wanted(const journal_record& r) const {
-  return std::any_of(r.events.begin(), r.events.end(), [&](const value& e) {
-    return std::any_of(views_.begin(), views_.end(), [&](const auto* v) { return v->projection_of(e.type()) != nullptr; });
-  });
+  return std::any_of(r.events.begin(), r.events.end(),
+                     [&](const value& e) { return std::find(wanted_.begin(), wanted_.end(), &e.type()) != wanted_.end(); });
 }
 
 shown_records::records shown_records::take_in(const std::shared_ptr<const journal_record>& record) {
@@ -22,13 +26,20 @@ shown_records::records shown_records::take_in(const std::shared_ptr<const journa
   const auto resolve = [&](const outbox_ref& hold, bool keep) {
     const auto at = pending_.find(hold);
     if (at == pending_.end()) return;
-    if (keep) ready.insert(ready.end(), at->second.begin(), at->second.end());
+    if (keep && ready.empty())
+      ready = std::move(at->second);
+    else if (keep)
+      ready.insert(ready.end(), at->second.begin(), at->second.end());
     pending_.erase(at);
     ++changes_;
   };
   for (const auto& ref : r.confirmed) resolve(ref, true);
-  for (const auto& ref : r.consumed) resolve(ref, false);  // a message's ref is never in pending_
-  if (!r.compensating && is_wanted(r)) ready.push_back(record);
+  for (const auto& ref : r.consumed)
+    if (ref.id.index == 0) resolve(ref, false);  // others are messages
+  if (!r.compensating && is_wanted(r)) {
+    ready.reserve(4);
+    ready.push_back(record);
+  }
   if (ready.empty()) return {};
 
   if (r.held) {
@@ -44,7 +55,11 @@ std::string shown_records::checkpoint() const {
   std::string out;
   wire::put_varint(out, position_);
   wire::put_varint(out, pending_.size());
-  for (const auto& [hold, waiting] : pending_) {
+  std::vector<outbox_ref> holds;
+  for (const auto& p : pending_) holds.push_back(p.first);
+  std::sort(holds.begin(), holds.end());
+  for (const auto& hold : holds) {
+    const auto& waiting = pending_.at(hold);
     out.append(outbox_key(hold));
     wire::put_varint(out, waiting.size());
     for (const auto& r : waiting) wire::put_varint(out, r->sequence);

@@ -5,8 +5,8 @@
 // what undid it, are never shown. So a chain that failed leaves no trace in any view.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,7 +23,7 @@ class shown_records {
   using records = std::vector<std::shared_ptr<const journal_record>>;
 
   /// The views outlive it.
-  explicit shown_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {}
+  explicit shown_records(std::vector<const view_declaration*> views);
 
   /// Sequence up to which (exclusive) everything was taken in.
   std::uint64_t position() const noexcept { return position_; }
@@ -53,8 +53,9 @@ class shown_records {
   bool is_wanted(const journal_record& r) const;
 
   std::vector<const view_declaration*> views_;
+  std::vector<const record_type*> wanted_;  // the events that they take
   std::uint64_t position_ = 0;
-  std::map<outbox_ref, records> pending_;  ///< by the hold they wait for
+  boost::unordered_flat_map<outbox_ref, records> pending_;  ///< by the hold they wait for
   std::uint64_t changes_ = 0;
 };
 

@@ -176,4 +176,23 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
   CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 2)->phone_number == "020");
 }
 
+TEST_CASE("cached states: as many aggregates as runtime.cachedMax says come back without a read, each as it was left") {
+  auto s = settings();
+  s.partitions = 1;
+  s.kept_awake_max = 1;
+  s.cached_max = GENERATE(0U, 2U, 3U);
+  const auto disk = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
+  stepped_node n(test_system(), s, disk);
+  n.run_until_idle();
+  for (int i = 0; i < 3; ++i) n.ask("account", {}, deposit{1, "open"});
+  for (const auto* const tag : {"a", "b", "c"})
+    for (std::uint64_t id = 1; id <= 3; ++id) n.ask("account", id, deposit{1, tag});
+  CHECK(n.row<account>("account", 1)->tags == "open,a,b,c,");
+  n.ask("account", {}, deposit{1, "takes the last one's place"});
+  disk->damage(table::state, storage::row_key({false, accounts}, 1));
+  const auto again = n.send("account", 1, deposit{1, "d"});
+  n.run_until_idle();
+  CHECK((again->answers == 1 && !again->answer->refused) == (s.cached_max == 3));
+}
+
 }  // namespace crema::damaged_value_test

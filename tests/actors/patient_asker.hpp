@@ -26,7 +26,7 @@ class patient_asker {
     d->undo_command = value::of(unbook{name, "patient", 1});
     d->correlation = d->from;
     d->reply_to = self;
-    d->ask = ++n.shared().last_ask;
+    d->ask = 1;
     n.shared().dispatcher.deliver(std::move(d));
     n.run_until_idle();
     REQUIRE(replies_->size() == 1);

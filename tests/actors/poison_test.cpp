@@ -249,7 +249,10 @@ TEST_CASE(
   CHECK_FALSE(n.node().ready());
   CHECK(n.shared().dispatcher.compensations() == 1);
   CHECK(n.rows_in(storage::table::outbox) == 1);
-  CHECK_FALSE(n.ask("account", id, transfer{2, "beside", "l"}).refused);
+  const auto beside = n.send("account", id, transfer{2, "beside", "l"});
+  n.advance(milliseconds(1500));  // it may be restarting after a try
+  REQUIRE(beside->answers == 1);
+  CHECK_FALSE(beside->answer->refused);
   CHECK(n.row<ledger>("ledger", 1)->sum == 10);
 
   const auto tries_within = [&](milliseconds d) {

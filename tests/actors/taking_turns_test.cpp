@@ -35,11 +35,11 @@ caf::behavior noting(caf::event_based_actor*, notes* book, char name) {
   return {[book, name](int) { book->add(name); }};
 }
 
-// Wakes a, b and c in this order; before that it fills the queue with `queued`, from which a worker would go on.
+// Wakes a, b and c in this order, with and without a sender. Before that, another thread puts `queued` into the queue.
 caf::behavior waking(caf::event_based_actor* self, notes* book, caf::actor queued, std::vector<caf::actor> woken) {
   return {[=](int) {
-    caf::anon_send(queued, 0);
-    for (const auto& w : woken) self->send(w, 0);
+    std::thread([&] { caf::anon_send(queued, 0); }).join();
+    for (const auto& w : woken) w == woken.front() ? caf::anon_send(w, 0) : self->send(w, 0);
     book->add('w');
   }};
 }

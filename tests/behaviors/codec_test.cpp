@@ -224,4 +224,15 @@ TEST_CASE("codec: keys sort as their values do") {
   CHECK(ordered_key(std::monostate{}).empty());
 }
 
+TEST_CASE("codec: a length that is written afterwards is the same as one written before, at each size of it") {
+  const std::string text(GENERATE(0U, 1U, 17U, 33U, 127U, 128U, 254U, 16'383U, 16'384U), 'x');
+  wire::writer out;
+  out.byte(7);
+  out.delimited([&] { out.raw(text); });
+  out.bytes(text);
+  std::string expected(1, 7);
+  for (int i = 0; i < 2; ++i) wire::put_bytes(expected, text);
+  CHECK(out.str() == expected);
+}
+
 }  // namespace crema::codec_test

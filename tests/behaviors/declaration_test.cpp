@@ -281,4 +281,17 @@ TEST_CASE("declaration: a book that cannot balance is refused") {
                     Contains("the left side of the book 'cups' mixes the numbers of several contexts"));
 }
 
+struct quoted {
+  std::int64_t inches = 0;
+  static field_list fields() { return {field<&quoted::inches>("12\"")}; }
+};
+struct ruler : state<"ruler", quoted> {};
+
+TEST_CASE("declaration: a member whose name JSON would have to escape") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.view<ruler>("cup", "ruler", "rulers");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("a member of 'ruler' has a quote"));
+}
+
 }  // namespace crema::declaration_test

@@ -16,7 +16,7 @@
 
 #include "storage/directory/directory_contents.hpp"
 #include "storage/faulty/faulty_store.hpp"
-#include "storage/logged/write_set.hpp"
+#include "storage/write_set.hpp"
 #include "tests/cluster/links/linked_node.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/http/fake_front_door.hpp"

@@ -137,8 +137,8 @@ def test_each_limit_holds_at_its_edge(make_node):
 
 
 def test_a_group_takes_few_assignors_and_tells_each_offset_once(make_node):
-    wire = Wire(make_node({**listening(), "kafka.joinDelayMs": 0}))
-    assert [wire.join(f"of {n}", "cafeteria", n) for n in (16, 17)] == [0, KafkaError.POLICY_VIOLATION]
+    wire = Wire(make_node({**listening(), "kafka.joinDelayMs": 0, "kafka.assignorsMax": 3}))
+    assert [wire.join(f"of {n}", "cafeteria", n) for n in (3, 4)] == [0, KafkaError.POLICY_VIOLATION]
     assert wire.commit("billing", "cafeteria", "a note") == 0
     assert wire.ask(9, 3, text("billing") + array(text("cafeteria") + array(bytes(4), bytes(4)))).count(b"a note") == 1
 

@@ -42,6 +42,7 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   n.batch_items_max = random.one_in(3) ? 1 : 4096;
   n.idle = milliseconds(random.one_in(2) ? 20 : 30000);
   n.awake_max = random.one_in(3) ? 4 : 10000;
+  n.cached_max = seed % 2 == 0 ? 8 : n.cached_max;
   n.mailbox_max = random.one_in(4) ? 2 : 10000;
   n.restart_intensity = random.one_in(5) ? 10 : 1000;
   n.backoff_max = milliseconds(50);

@@ -184,10 +184,9 @@ class hand {
     if (r.held)
       for (auto& m : r.held->messages)
         if (m.causation == 0) m.causation = r.sequence;
-    for (auto& row : item.rows) stamp_row(row.bytes, r.sequence);
     item.record = std::make_shared<journal_record>(std::move(r));
-    queue_.push_back(item);
-    return item.record;
+    queue_.push_back(std::move(item));
+    return queue_.back().record;
   }
   std::shared_ptr<const journal_record> add(std::uint16_t context, std::uint64_t id, std::vector<value> events,
                                             const std::string& key = {}) {

@@ -101,8 +101,9 @@ class Context:
 class Node:
     """One `crema serve`. Its data directory and port outlive a restart. `prefix`: of its command, where it runs in a place of its own."""
 
-    def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=()):
-        assert BINARY.exists(), f"{BINARY} is not built: build it or set CREMA_BIN"
+    def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=(), binary=None):
+        self.binary = binary or BINARY
+        assert self.binary.exists(), f"{self.binary} is not built: build it or set CREMA_BIN"
         self.directory = pathlib.Path(directory)
         self.data = self.directory / "data"
         self.output = self.directory / "crema.out"
@@ -116,7 +117,7 @@ class Node:
     # ---- life
 
     def command(self):
-        line = [*self.prefix, str(BINARY), "serve", self.system, "--data", str(self.data), "--listen", f"{self.host}:{self.port}"]
+        line = [*self.prefix, str(self.binary), "serve", self.system, "--data", str(self.data), "--listen", f"{self.host}:{self.port}"]
         if self.config:
             line += ["--config", str(self.config)]
         for name, value in {"http.drainDelayMs": 0, **self.settings}.items():

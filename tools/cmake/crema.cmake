@@ -69,6 +69,8 @@ endif()
 set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>)
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fstack-protector-strong;-fstack-clash-protection;-fcf-protection;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=3>")
 target_link_options(crema_flags INTERFACE -Wl,-z,relro,-z,now)
+# All is bound at the start, so a call into a library needs no detour.
+target_compile_options(crema_flags INTERFACE -fno-plt)
 # It is made of debug information, too, which names the directory of the build: a package of the same sources would not be the same.
 target_link_options(crema_flags INTERFACE -Wl,--build-id=none)
 if(CREMA_SANITIZE)
@@ -99,7 +101,8 @@ function(crema_sources result root folder pattern)
 endfunction()
 
 # crema_library(folder LINKS … PRIVATE_LINKS … SELDOM HOT …): every .cpp below the folder, as one static library; a/b is the target a_b.
-# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is compiled in half the time instead of to be fast. HOT: all but these files.
+# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is compiled in half the time instead of to be fast.
+# HOT: these files are compiled to be fast, each by itself: in a large unit, the compiler soon stops inlining.
 function(crema_library folder)
   cmake_parse_arguments(arg "SELDOM" "" "LINKS;PRIVATE_LINKS;HOT" ${ARGN})
   crema_sources(sources ${CMAKE_SOURCE_DIR} ${folder} *.cpp)
@@ -109,16 +112,16 @@ function(crema_library folder)
   crema_compile_together(${name} 50)
   if(arg_SELDOM)
     target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
-    list(TRANSFORM arg_HOT PREPEND ${CMAKE_SOURCE_DIR}/${folder}/)
-    set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)
   endif()
+  list(TRANSFORM arg_HOT PREPEND ${CMAKE_SOURCE_DIR}/${folder}/)
+  set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
   target_link_libraries(${name} PUBLIC crema_flags ${arg_LINKS} PRIVATE ${arg_PRIVATE_LINKS})
 endfunction()
 
 # The domain: its core, each system by itself, and `behaviors`, the list of them all. Who needs one system builds no other.
 # `systems` has their names, the default first.
 function(crema_behaviors)
-  crema_library(behaviors/core LINKS nlohmann_json::nlohmann_json)
+  crema_library(behaviors/core LINKS nlohmann_json::nlohmann_json HOT codec.cpp)
   file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}/behaviors ${CMAKE_SOURCE_DIR}/behaviors/*/*.hpp)
   set(systems cafeteria)
   foreach(header ${headers})

@@ -31,9 +31,11 @@ typedef struct {
 
 typedef enum { crema_kafka_request, crema_kafka_subscription, crema_kafka_assignment } crema_kafka_kind;
 
-// Both set the node `out`: to the result, or where they return false to the reason.
+// Sets the node `out`: to the result, or where it returns false to the reason.
 bool crema_kafka_decode(const crema_kafka_tree* tree, uint32_t kind, crema_kafka_bytes bytes, size_t entries_max, void* out);
-bool crema_kafka_encode(const crema_kafka_tree* tree, int16_t api, int16_t version, int32_t correlation, void* response, void* out);
+// A frame, which the caller frees. An empty one: the node `out` has the reason.
+crema_kafka_bytes crema_kafka_encode(const crema_kafka_tree* tree, int16_t api, int16_t version, int32_t correlation, void* response, void* out);
+void crema_kafka_free(const char* data, size_t size);
 
 uint32_t crema_kafka_crc32c(crema_kafka_bytes bytes);
 // Whether this process may reserve the address space that decoding can ask for.

@@ -1,6 +1,6 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import access, again, build, busy, cluster, connections, copy, curve, finder, get, growth, inflight, instances, kafka, pages, post, profile, rival, scale, single, stored
+from suite.rows import access, again, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances, kafka, pages, post, profile, rival, scale, single, stored
 
 ROWS = {
     "post": post.measure,
@@ -8,6 +8,7 @@ ROWS = {
     "busy": busy.measure,
     "single": single.measure,
     "rival": rival.measure,
+    "cpu": cpu.measure,
     "get": get.measure,
     "finder": finder.measure,
     "growth": growth.measure_growth,

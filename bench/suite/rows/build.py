@@ -11,13 +11,18 @@ from suite.figures import MeasuredWrongly, Metric, RowResult, at_most
 BEFORE = "32d22058d8f48ba1ed29e825dbada04a4a832a7d"  # each file by itself
 
 
-def build(bench, commit):
-    """Seconds of processor time, and of waiting."""
+def check_out(bench, commit):
     checkout = bench.directory / f"build-{commit[:8]}"
     for command in (["git", "clone", "--quiet", "--shared", "--no-checkout", crema.REPOSITORY, checkout],
                     ["git", "-C", checkout, "checkout", "--quiet", commit]):
         if subprocess.run(command).returncode != 0:
             raise MeasuredWrongly(f"there is no commit {commit}: git fetch --unshallow")
+    return checkout
+
+
+def build(bench, commit):
+    """Seconds of processor time, and of waiting."""
+    checkout = check_out(bench, commit)
     before, begun = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
     script = next(checkout.glob("*/build.sh"))  # its folder had another name
     done = subprocess.run([script, "release", "crema"], env={**os.environ, "CCACHE_DISABLE": "1"})

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import pathlib
 import shutil
 import statistics
 import subprocess
@@ -14,7 +13,7 @@ from kafka_clients import address_of, java, listening, use_python_clients
 from suite import load
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
 from suite.pairs import measure_in_turn
-from suite.servers import listens, node
+from suite.servers import listens, node, processor_s
 
 ORDERS = 250_000
 
@@ -94,21 +93,18 @@ def delay_ms(own):
         return statistics.median(delays)
 
 
-def processor_s(process):
-    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 def orders(bench, reader, seed, seconds):
-    """Of a new node: orders a second, and orders for a second of its own processor time. Without a reader, it has no listener either."""
+    """Of a new node: orders a second, orders for a second of its own processor time, and the reader's share. Without a reader, it has no listener."""
     with node(bench.directory / "followed", {**(listening() if reader else {}), **bench.settings}) as own:
         if reader:
             tell(reader, "follow", address_of(own), seconds + 0.5)
+        reader_s = processor_s(reader) if reader else 0
         done = load.measure(own.port, "post", seed=seed, seconds=seconds)
         used_s = processor_s(own.process)
+        share = (processor_s(reader) - reader_s) / done.seconds / os.cpu_count() if reader else 0
         if reader and result_of(reader)[0] < 3 * done.requests:
             raise MeasuredWrongly("the reader did not keep up")
-        return done.per_second, done.requests / used_s
+        return done.per_second, done.requests / used_s, share
 
 
 def measure(bench):
@@ -123,4 +119,5 @@ def measure(bench):
         Metric("from the answer to a waiting reader", "ms", delays, at_most(10)),
         Metric("orders with a reader, to without", "×", [read[0] / alone[0] for alone, read in beside], at_least(0.95)),
         Metric("the same by the node's processor time", "×", [read[1] / alone[1] for alone, read in beside]),
+        Metric("the reader's own share of all processors", "%", [100 * read[2] for _, read in beside]),
     ], notes=[f"{events:,.0f} events in 8 partitions; the reader runs on the same processors"])

@@ -196,4 +196,14 @@ TEST_CASE_METHOD(billing, "coordinator: the next one goes on with the last gener
   CHECK(store.durable.empty());
 }
 
+TEST_CASE_METHOD(billing, "group: an assignment may be as large as a member, and no larger") {
+  join_two();
+  settings.member_bytes_max = std::string_view("second").size() - 1;
+  sync("a");
+  CHECK(synced.at("a").first == policy_violation);
+  ++settings.member_bytes_max;
+  sync("a");
+  CHECK(synced.at("a").first == none);
+}
+
 }  // namespace crema::group_test

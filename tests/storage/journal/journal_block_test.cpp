@@ -106,14 +106,14 @@ TEST_CASE("block: given what does not get smaller, or is small, then it is kept 
   }
 }
 
-TEST_CASE("block: it is full from 16 KiB on") {
-  constexpr std::size_t head = 1 + 1 + 16 + 2;  // checksum of the record before, gap, partition, checksum, length
-  for (const std::size_t all : {std::size_t{16'383}, std::size_t{16'384}}) {
+TEST_CASE("block: it is full from 32 KiB on") {
+  constexpr std::size_t head = 1 + 1 + 16 + 3;  // checksum of the record before, gap, partition, checksum, length
+  for (const std::size_t all : {std::size_t{32'767}, std::size_t{32'768}}) {
     const auto body = prose(all - head, 1);
     block_builder b;
     CHECK(b.empty());
     b.add(record(1, 1, body));
-    CHECK(b.full() == (all == 16'384));
+    CHECK(b.full() == (all == 32'768));
   }
 }
 
@@ -138,6 +138,18 @@ TEST_CASE("block: given damage, then it is said where") {
   }
   // A frame that claims to hold more than any block.
   CHECK(reading(7, std::string("\x01\x28\xB5\x2F\xFD\xE0\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x00\x01\x00\x00", 17)) == storage_errc::corrupt);
+}
+
+TEST_CASE("block: a seek goes to the record that holds an offset, and the chain goes on from there") {
+  const auto w = block_of({record(5, 1, "a"), record(6, 1, "b"), record(9, 1, "c")});
+  const auto [offset, sequence] =
+      GENERATE(Catch::Generators::table<std::uint64_t, std::uint64_t>({{5, 5}, {6, 6}, {8, 6}, {9, 9}, {20, 9}}));
+  block_reader in(w.first, w.value);
+  in.seek(offset);
+  const auto r = in.next();
+  REQUIRE(r);
+  CHECK(r->sequence == sequence);
+  CHECK(r->intact());
 }
 
 }  // namespace crema::storage::journal_block_test

@@ -18,10 +18,12 @@
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/log/segment_file.hpp"
 #include "storage/log/write_ahead_log.hpp"
+#include "storage/logged/flusher.hpp"
 #include "storage/logged/shard.hpp"
 #include "storage/logged/state_place.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/layout.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/support/damaged_store.hpp"
 #include "tests/support/scratch_disk.hpp"
@@ -542,6 +544,21 @@ TEST_CASE("logged store: given the data of a cluster's node, when it is opened a
   put(*b.open(), "a", "1");
   open_log(b.log, b.options.log, [](const log_entry&) {})->append({the_shard, 1, 2, "", entry_kind::members});
   CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema cluster recover"));
+}
+
+TEST_CASE("logged: collections that grow side by side fill their pages to four fifths at least") {
+  const crema::tests::temporary_directory data;
+  const auto state = open_lmdb(data.path, {});
+  constexpr std::uint64_t flushes = 4, rows = 5000, stored_bytes = 84;  // with key, check and LMDB's own
+  for (std::uint64_t flush = 0; flush < flushes; ++flush) {
+    memtable m(flush);
+    for (std::uint16_t collection = 0; collection < 3; ++collection)
+      for (std::uint64_t id = 0; id < rows; ++id)
+        m.insert(table::state, row_key({false, collection}, flush * rows + id), std::string(60, 'x'), flush + 1);
+    write_down(*state, {&m, flush + 1}, {1, flush + 1, false});
+  }
+  CHECK(state->read()->count(table::state) == 3 * flushes * rows);
+  CHECK(state->usage().bytes_used < 3 * flushes * rows * stored_bytes * 5 / 4);
 }
 
 }  // namespace crema::storage::logged_store_test

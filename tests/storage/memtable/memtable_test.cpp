@@ -143,4 +143,28 @@ TEST_CASE("memtable: readers beside the writer see whole commits only") {
   CHECK_FALSE(torn);
 }
 
+TEST_CASE("memtable: whole commits of keys that end and differ around their prefix come out as in a map") {
+  std::mt19937 random(1);
+  memtable m(0);
+  entries expected;
+  for (std::uint64_t number = 1; number <= 100; ++number) {
+    entries commit;
+    for (int i = 0; i < 40; ++i) {
+      std::string key(1 + random() % 20, '\0');
+      for (int changed = 0; changed < 2; ++changed) key[random() % key.size()] = "\x00\x01\xFF"[random() % 3];
+      expected[key] = commit[key] = std::to_string(number);
+    }
+    std::string changes;
+    for (const auto& [key, value] : commit) append_change(changes, {table::state, key, value});
+    m.insert_all(changes, number);
+  }
+  memtable_walk at(m.of(table::state), 100);
+  at.seek({});
+  for (const auto& [key, value] : expected) {
+    REQUIRE((at.there() && at.key() == key && at.value() == value));
+    at.next();
+  }
+  CHECK_FALSE(at.there());
+}
+
 }  // namespace crema::storage::memtable_test

@@ -185,4 +185,19 @@ TEST_CASE("entry block: the last entry before a key is found in the encoded bloc
   }
 }
 
+TEST_CASE("entry block: runs of keys that differ only in their number stay right when a loaded block is changed") {
+  std::mt19937 random(1);
+  model expected;
+  for (int round = 0; round < 500; ++round) {
+    entry_block b;
+    b.load(encoded(expected));
+    const auto key = std::string(1, "ab"[random() % 2]) + number_key(random() % 6) + (random() % 5 == 0 ? "x" : "");
+    if (random() % 3 == 0)
+      CHECK(b.erase(key) == (expected.erase(key) == 1));
+    else
+      b.put(key, expected[key] = random() % 5 == 0 ? "v" : "");
+    REQUIRE(encoded(b) == encoded(expected));
+  }
+}
+
 }  // namespace crema::storage::entry_block_test

@@ -222,10 +222,10 @@ TEST_CASE("projection: given a row that is found by the same as before, then its
   const auto changes_of_shelf = [&](const std::string& phone) {
     b.apply(hand::step(cups, 1, {made(phone, 1)}));
     auto item = b.views->take();
-    const auto count = [](const auto& keys) {
-      return std::count_if(keys.begin(), keys.end(), [](const auto& k) { return owner_of(k).index == shelves; });
-    };
-    const puts_and_erasures counts{count(item->index_put), count(item->index_erase)};
+    puts_and_erasures counts{0, 0};
+    visit_changes(item->changes.view(), [&](const change& c) {
+      if (c.where == table::index && owner_of(c.key).index == shelves) ++counts[c.value ? 0 : 1];
+    });
     b.h.log().write({&*item, 1});
     return counts;
   };

@@ -32,15 +32,14 @@ fn decode(kind: u32, mut bytes: Bytes, room: &mut usize, to: Node) -> Result<()>
     }
 }
 
-fn encode(api: i16, version: i16, correlation: i32, response: Node, to: Node) -> Result<()> {
+fn encode(api: i16, version: i16, correlation: i32, response: Node) -> Result<Box<[u8]>> {
     let key = key_of(api)?;
     let mut frame = vec![0; 4];
     ResponseHeader::default().with_correlation_id(correlation).encode(&mut frame, key.response_header_version(version))?;
     messages::encode_response(key, version, response, &mut frame)?;
     let size = i32::try_from(frame.len() - 4)?;
     frame[..4].copy_from_slice(&size.to_be_bytes());
-    to.set_bytes(&frame);
-    Ok(())
+    Ok(frame.into_boxed_slice())
 }
 
 fn report(outcome: Result<()>, to: Node) -> bool {
@@ -58,9 +57,17 @@ pub unsafe extern "C" fn crema_kafka_decode(tree: &Tree, kind: u32, bytes: Slice
 /// # Safety
 /// `response` and `out` are different nodes of `tree`.
 #[no_mangle]
-pub unsafe extern "C" fn crema_kafka_encode(tree: &Tree, api: i16, version: i16, correlation: i32, response: Handle, out: Handle) -> bool {
-    let out = Node(tree, out);
-    report(encode(api, version, correlation, Node(tree, response), out), out)
+pub unsafe extern "C" fn crema_kafka_encode(tree: &Tree, api: i16, version: i16, correlation: i32, response: Handle, out: Handle) -> Slice {
+    let mut frame: &[u8] = &[];
+    report(encode(api, version, correlation, Node(tree, response)).map(|made| frame = Box::leak(made)), Node(tree, out));
+    Slice::of(frame)
+}
+
+/// # Safety
+/// These are of a frame that `crema_kafka_encode` has returned, and nobody uses it any more.
+#[no_mangle]
+pub unsafe extern "C" fn crema_kafka_free(data: *mut u8, size: usize) {
+    drop(Box::from_raw(std::ptr::slice_from_raw_parts_mut(data, size)));
 }
 
 /// # Safety

@@ -13,7 +13,7 @@ pub struct Slice {
 }
 
 impl Slice {
-    fn of(bytes: &[u8]) -> Slice {
+    pub(crate) fn of(bytes: &[u8]) -> Slice {
         Slice { data: bytes.as_ptr(), size: bytes.len() }
     }
 

@@ -20,10 +20,18 @@ struct change {
 
 inline constexpr std::uint8_t erased_flag = 0x80;
 
+inline void append_head(wire::writer& out, table t, bool erases) { out.byte(static_cast<std::uint8_t>(t) | (erases ? erased_flag : 0)); }
+
+inline void append_change(wire::writer& out, const change& c) {
+  append_head(out, c.where, !c.value);
+  out.bytes(c.key);
+  if (c.value) out.bytes(*c.value);
+}
+
 inline void append_change(std::string& out, const change& c) {
-  out.push_back(static_cast<char>(static_cast<std::uint8_t>(c.where) | (c.value ? 0 : erased_flag)));
-  wire::put_bytes(out, c.key);
-  if (c.value) wire::put_bytes(out, *c.value);
+  wire::writer one;
+  append_change(one, c);
+  out.append(one.view());
 }
 
 /// Calls visit(change) for each, in their order. Throws decode_error.

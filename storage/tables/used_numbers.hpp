@@ -1,0 +1,28 @@
+// Tells without a read that a number is new. Numbers come nearly in order, so one high-water mark would do, but for those that were
+// overtaken. Here each remainder has its own mark. Thread-safe.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+namespace crema::storage {
+
+class used_numbers {
+ public:
+  /// Before all else.
+  void add_all_up_to(std::uint64_t highest) noexcept {
+    for (auto& mark : marks_) mark = highest;
+  }
+  void add(std::uint64_t n) noexcept {
+    auto& mark = marks_[n % marks_.size()];
+    for (auto seen = mark.load(); seen < n && !mark.compare_exchange_weak(seen, n);) {}
+  }
+  /// False: it was never added.
+  bool may_have(std::uint64_t n) const noexcept { return n <= marks_[n % marks_.size()].load(); }
+
+ private:
+  std::array<std::atomic<std::uint64_t>, 251> marks_{};  // a prime: the numbers of a shard have gaps of one size
+};
+
+}  // namespace crema::storage
