@@ -42,8 +42,10 @@ std::string text_of(const bio_ptr& bio) {
   return {bytes, static_cast<std::size_t>(size)};
 }
 
-void add_extension(X509* to, int what, const char* value) {
-  const std::unique_ptr<X509_EXTENSION, freed<X509_EXTENSION_free>> e(X509V3_EXT_conf_nid(nullptr, nullptr, what, value));
+void add_extension(X509* to, int what, const char* value, X509* issuer = nullptr) {
+  X509V3_CTX about{};
+  X509V3_set_ctx(&about, issuer, to, nullptr, nullptr, 0);
+  const std::unique_ptr<X509_EXTENSION, freed<X509_EXTENSION_free>> e(X509V3_EXT_conf_nid(nullptr, &about, what, value));
   require(e && X509_add_ext(to, e.get(), -1) == 1, "extend a certificate");
 }
 
@@ -71,7 +73,14 @@ identity make(const std::string& name, const identity* issuer) {
   X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
   X509_set_issuer_name(c, issuer != nullptr ? X509_get_subject_name(issuer->certificate.get()) : subject);
   add_extension(c, NID_basic_constraints, issuer != nullptr ? "critical,CA:FALSE" : "critical,CA:TRUE");
-  if (issuer != nullptr) add_extension(c, NID_subject_alt_name, alternative_names_of(name).c_str());
+  // RFC 5280 demands the identifiers of keys, and an authority's key usage. Python refuses a certificate without them from 3.13 on.
+  add_extension(c, NID_subject_key_identifier, "hash");
+  if (issuer != nullptr) {
+    add_extension(c, NID_authority_key_identifier, "keyid,issuer", issuer->certificate.get());
+    add_extension(c, NID_subject_alt_name, alternative_names_of(name).c_str());
+  } else {
+    add_extension(c, NID_key_usage, "critical,digitalSignature,keyCertSign,cRLSign");
+  }
   require(X509_sign(c, (issuer != nullptr ? *issuer : made).key.get(), EVP_sha256()) != 0, "sign a certificate");
   return made;
 }

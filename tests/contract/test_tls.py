@@ -152,7 +152,9 @@ def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
     hello, begun = client_hello(certificates), time.monotonic()
     slow = [node.connect() for _ in range(200)]
     at = 0
-    while slow:
+
+    def all_are_dropped():
+        nonlocal at
         for s in list(slow):
             try:
                 s.sendall(hello[at:at + 1])
@@ -163,6 +165,9 @@ def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
         asked = time.monotonic()
         assert caller.request("GET", "/orders").status_code == 200
         assert time.monotonic() - asked < 2
+        return not slow
+
+    wait_until(all_are_dropped, 20, "the end of all greetings")  # its pauses make the bytes last longer than the limit
     assert time.monotonic() - begun > 0.9
 
 
@@ -307,3 +312,9 @@ def test_a_certificate_without_its_key_is_refused_at_the_start(certificates, tmp
     assert told.returncode != 0 and "http.keyFile is not set" in told.stderr
     told = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", f"http.keyFile={certificates}/localhost-key.pem")
     assert told.returncode != 0 and "http.certificateFile is not" in told.stderr
+
+
+def test_development_certificates_pass_a_strict_check(certificates):
+    """Python makes it from 3.13 on."""
+    done = subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "authority.pem", "localhost.pem"], cwd=certificates, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
