@@ -33,7 +33,9 @@ class numbering_plan {
     if (is_like_example(text)) return std::string(text);
     // The library skips words before a number, and reads those in it as keys of a telephone.
     const bool has_letters = std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
-    if (const auto number = has_letters ? std::nullopt : parse(text)) return spelled(*number);
+    const auto number = has_letters ? std::nullopt : parse(text);
+    // With each reading, the library takes one trunk prefix off. A number that has two would change again once it is stored.
+    if (number && is_read_as(e164(*number), *number)) return spelled(*number);
     return must("be a phone number of " + country_ + " such as \"" + example_ + "\", or begin with + and its country code");
   }
 
@@ -59,14 +61,18 @@ class numbering_plan {
     return text;
   }
 
+  bool is_read_as(std::string_view text, const PhoneNumber& number) const {
+    const auto read = parse(text);
+    return read && e164(*read) == e164(number);
+  }
+
   // Not the library's national format, which changes with its version. E.164 also where the digits would be read as another number.
   std::string spelled(const PhoneNumber& number) const {
     auto international = e164(number);
     if (number.country_code() != code_) return international;
     auto national = trunk_prefix_;
     library_->GetNationalSignificantNumber(number, &national);  // appends
-    const auto again = parse(national);
-    return again && e164(*again) == international ? national : international;
+    return is_read_as(national, number) ? national : international;
   }
 
   const PhoneNumberUtil* library_ = PhoneNumberUtil::GetInstance();

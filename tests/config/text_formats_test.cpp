@@ -34,7 +34,8 @@ TEST_CASE("phone numbers: every usual spelling is one number") {
 }
 
 TEST_CASE("phone numbers: what is none is refused, unless the shop has no country") {
-  for (const auto* text : {"abc", "1", "010", "010-1234-ABCD", "Kim 01012345678", "010-1234-5678#12", "0101234567890123", "+999 1234567"}) {
+  for (const auto* text :
+       {"abc", "1", "010", "010-1234-ABCD", "Kim 01012345678", "010-1234-5678#12", "0101234567890123", "+999 1234567", "+320053981659"}) {
     CHECK(stored(in("KR"), text) == "refused");
     CHECK(stored(in(""), text) == text);
   }
