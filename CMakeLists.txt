@@ -15,6 +15,12 @@ include(crema)
 include(pages)
 include(check)
 
+# Small folders are compiled together (docs/adr/0068).
+crema_unit(base_unit base/process base/telemetry)
+crema_unit(cluster_unit cluster cluster/door cluster/host)
+crema_unit(adapters_unit app/kafka app/outbound base/tls cluster/links http/feed http/identity)
+crema_unit(commands_unit app/cli app/commands config http/openapi SELDOM)
+
 # One target a folder, below behaviors one for the core and one a system; the arrows are the design's layering (tests/layering_test.py holds the includes to it).
 crema_behaviors()
 crema_library(base/process PRIVATE_LINKS systemd::systemd)
@@ -23,25 +29,26 @@ crema_library(http/identity LINKS nlohmann_json::nlohmann_json PRIVATE_LINKS sto
 crema_library(base/telemetry LINKS behaviors_core PRIVATE_LINKS prometheus-cpp::core spdlog::spdlog)
 crema_library(base/tls LINKS Boost::headers OpenSSL::SSL PRIVATE_LINKS storage)
 crema_library(cluster/links LINKS behaviors_core base_telemetry base_tls PRIVATE_LINKS storage xxhash::xxhash)
-crema_library(config LINKS behaviors_core PRIVATE_LINKS cctz::cctz phonenumber::phonenumber protobuf::protobuf icu::uc SELDOM)
+crema_library(config LINKS behaviors_core PRIVATE_LINKS cctz::cctz phonenumber::phonenumber protobuf::protobuf icu::uc)
 crema_library(app/outbound LINKS behaviors_core base_telemetry CURL::libcurl PRIVATE_LINKS libpq::libpq OpenSSL::SSL)
-crema_library(app/cli LINKS config behaviors_core app_outbound CLI11::CLI11 SELDOM)
+crema_library(app/cli LINKS config behaviors_core app_outbound CLI11::CLI11)
 crema_library(actors LINKS behaviors_core storage base_telemetry caf::core PRIVATE_LINKS xxhash::xxhash)
 crema_rust(rust_library)
 crema_library(cluster/door LINKS actors)
 crema_library(cluster/host LINKS cluster cluster_door cluster_links base_telemetry PRIVATE_LINKS xxhash::xxhash)
 crema_library(cluster LINKS storage PRIVATE_LINKS ${rust_library})
-crema_library(http/feed LINKS behaviors_core base_telemetry base_process SELDOM HOT shard_index.cpp)
-crema_library(http/openapi LINKS http SELDOM)
+crema_library(http/feed LINKS behaviors_core base_telemetry base_process HOT shard_index.cpp)
+crema_library(http/openapi LINKS http)
 crema_library(http LINKS http_feed http_openapi behaviors_core http_identity base_telemetry base_tls PRIVATE_LINKS Boost::url xxhash::xxhash ZLIB::ZLIB zstd::zstd)
-crema_library(app/kafka LINKS http PRIVATE_LINKS ${rust_library} SELDOM HOT record_batch.cpp)
-crema_library(app/commands LINKS behaviors app_cli app_kafka actors cluster_host http app_outbound base_process SELDOM)
+crema_library(app/kafka LINKS http PRIVATE_LINKS ${rust_library} HOT record_batch.cpp)
+crema_library(app/commands LINKS behaviors app_cli app_kafka actors cluster_host http app_outbound base_process)
 
 crema_pages()
 
 add_executable(crema app/main.cpp)
-# Of an inline function, the linker keeps the first copy. So what is compiled to be fast stands before what runs seldom.
-set(crema_parts behaviors_core storage actors http cluster_links cluster_host app_commands behaviors pages)
+crema_compile_together(crema 1 common_headers)
+# Of an inline function, the linker keeps the first copy. So what is compiled to be fast stands before the rest.
+set(crema_parts behaviors_core storage actors http base_telemetry $<TARGET_NAME_IF_EXISTS:systems_unit> app_commands behaviors pages)
 target_link_libraries(crema PRIVATE crema_flags ${crema_parts})
 if(NOT CREMA_SANITIZE)
   target_link_libraries(crema PRIVATE jemalloc::jemalloc)

@@ -290,13 +290,13 @@ void node::skip_to(std::uint64_t next_offset) {
 
 void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
   if (messages.context >= system().contexts.size()) return;
-  if (const auto handle = parts_->shared->directory.arrivals.get()) caf::anon_send(handle, arriving{std::move(messages), std::move(done)});
+  send_to(parts_->shared->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
 }
 
 void node::take_receipt(const batch_receipt& r) {
   const auto lane = storage::lane_to_shard(r.context, r.to);
   if (r.context >= system().contexts.size() || r.to >= parts_->settings.place.shards) return;
-  if (const auto handle = parts_->shared->directory.relay(lane).get()) caf::anon_send(handle, r);
+  send_to(parts_->shared->directory.relay(lane).get(), r);
 }
 
 // ---- query

@@ -3,6 +3,7 @@
 
 #include "actors/node_parts.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "storage/journal/journal_writer.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -16,7 +17,7 @@ namespace {
 json fields_of(const value& v) {
   std::string text = "{";
   append_json_fields(text, v.type(), v.data());
-  return json::parse(text + "}");
+  return json_or_throw(text + "}");
 }
 
 std::string_view name_of(letter_kind k) noexcept {

@@ -1,6 +1,5 @@
 // Faults from the operator's side, and where they reach what is no actor: the disk, the clock, the process.
 #include <array>
-#include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
 #include "actors/background/fault_keeper.hpp"
@@ -71,7 +70,7 @@ result<json> node::add_fault(const json& fields) {
   if (f->target.is == fault_target::scope::journal && !p.given.advise_store)
     return rejection::invalid("target", "Field 'target' names the journal, but this node's store cannot be made to fail.");
   const auto id = p.faults.add(*f, p.given.time->steady_ms());
-  caf::anon_send(p.root, faults_changed{});
+  send_to(p.root, faults_changed{});
   auto listed = to_json(*f);
   listed["id"] = id;
   return listed;
@@ -80,7 +79,7 @@ result<json> node::add_fault(const json& fields) {
 std::size_t node::remove_faults(std::optional<std::uint64_t> id) {
   auto& p = *parts_;
   const auto removed = id ? std::size_t{p.faults.remove(*id)} : p.faults.clear();
-  if (removed > 0 && p.root) caf::anon_send(p.root, faults_changed{});
+  if (removed > 0 && p.root) send_to(p.root, faults_changed{});
   return removed;
 }
 

@@ -1,6 +1,5 @@
 // The operator's side of a node: health, figures, contexts, dead letters, backup.
 #include <algorithm>
-#include <caf/send.hpp>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
@@ -221,7 +220,7 @@ void node::switch_context(std::string_view name, bool running, std::function<voi
     done(unknown_context(*parts_->given.system, name));
     return;
   }
-  caf::anon_send(parts_->root, context_switch{c->index, {running, [tell = std::move(done)] { tell(std::nullopt); }}});
+  send_to(parts_->root, context_switch{c->index, {running, [tell = std::move(done)] { tell(std::nullopt); }}});
 }
 
 void node::cancel_backups() { parts_->copies.cancel(); }

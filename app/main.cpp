@@ -19,6 +19,7 @@
 #include "base/process/random.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/systems.hpp"
 #include "config/explain.hpp"
 #include "config/settings.hpp"
@@ -75,7 +76,7 @@ http::server_settings door_settings_of(const config::values& v, const config::no
   settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
   if (keys != nullptr) settings.tokens.keys_file = keys->file();
   settings.pages = http::embedded_pages();
-  settings.explained = config::explain_json(v).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);  // a path may be any bytes
+  settings.explained = dump_json(config::explain_json(v));
   return settings;
 }
 

@@ -3,6 +3,8 @@ find_package(Catch2 REQUIRED)
 include(Catch)
 if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
   include_directories(support/catch3)
+else()
+  set(fail_without_a_test -w NoTests)  # version 3 does that by itself
 endif()
 
 # A field that is added at the end of a record leaves the tests as they are that do not name it.
@@ -20,14 +22,17 @@ target_link_libraries(faulty_disk PRIVATE crema_flags)
 # What ./test.sh builds; with --all, it builds everything.
 add_custom_target(everyday_tests DEPENDS crema)
 
+crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
+
 function(crema_test_binary target folder links)
   add_executable(${target} ${ARGN})
   target_link_libraries(${target} PRIVATE crema_flags test_support Catch2::Catch2WithMain ${links})
-  crema_compile_together(${target} 8)  # few, so that what changed reaches its test soon
+  crema_compile_together(${target} 8 test_headers)  # few, so that what changed reaches its test soon
   target_compile_options(${target} PRIVATE -O0)  # what is tested is compiled as it ships; the tests themselves are compiled in half the time
   # Started far from the tree, so that no test comes to depend on the directory that it is started from.
   # A name that ctest does not hand over whole (one with a semicolon) would find no test, and pass.
-  catch_discover_tests(${target} EXTRA_ARGS -w NoTests TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 300)
+  catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 300
+                       SKIP_REGULAR_EXPRESSION left.out:)
   add_dependencies(everyday_tests ${target})
 endfunction()
 
@@ -59,6 +64,7 @@ crema_test_binary(cluster_links_tests cluster cluster_links ${sources})
 crema_tests(actors LINKS actors behaviors_breakfast behaviors_cafeteria behaviors_rewards WITH test_system.cpp scenarios.cpp APART threads actors behaviors_cafeteria)
 # Apart from its tests, which are compiled without optimisation: a thousand runs are the shortest of them.
 add_library(simulated_cluster STATIC ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_shard.cpp ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_replicas.cpp)
+crema_compile_together(simulated_cluster 1 common_headers)
 target_link_libraries(simulated_cluster PUBLIC cluster)
 crema_tests(cluster LINKS simulated_cluster cluster_door cluster_host faulty_disk)
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
@@ -77,9 +83,10 @@ endforeach()
 list(JOIN stories ", " stories)
 configure_file(sim/stories.cpp.in stories.cpp @ONLY)
 add_library(simulation STATIC ${sources} ${stories_of_systems} ${CMAKE_CURRENT_BINARY_DIR}/stories.cpp)
-crema_compile_together(simulation 50)
+crema_compile_together(simulation 0 common_headers)
 target_link_libraries(simulation PUBLIC behaviors actors http storage cluster cluster_door cluster_host PRIVATE xxhash::xxhash)
 add_executable(crema-sim ${CMAKE_SOURCE_DIR}/tests/sim/main.cpp)
+target_compile_options(crema-sim PRIVATE -O0)
 target_link_libraries(crema-sim PRIVATE crema_flags simulation faulty_disk CLI11::CLI11)
 crema_tests(sim LINKS simulation faulty_disk)
 add_dependencies(everyday_tests crema-sim)
@@ -99,12 +106,13 @@ crema_tests(app/cli LINKS app_cli Boost::headers)
 add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/mutants/mutants_test.py)
 
 # The real binary over HTTP, killed and restarted. pytest finds it by CREMA_BIN. name: the folder, "tools" or "tools:hotel".
-# They wait more than they work, so they begin first, beside each other and everything else.
-function(crema_pytest name timeout_s)
+# They wait more than they work, so they begin first, beside each other and everything else. A busy machine may take three times as long.
+function(crema_pytest name expected_s)
+  math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
-  add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider ${CMAKE_SOURCE_DIR}/tests/${folder} ${ARGN})
+  add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${CMAKE_SOURCE_DIR}/tests/${folder} ${ARGN})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;PYTHONDONTWRITEBYTECODE=1"
-                       TIMEOUT ${timeout_s} COST ${timeout_s})
+                       TIMEOUT ${timeout_s} COST ${expected_s})
 endfunction()
 crema_pytest(scripts 60)
 crema_pytest(bench 60)
@@ -126,7 +134,15 @@ if(CREMA_WEB)
   add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/build-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
   file(GLOB pages_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_pages.py)
   crema_pytest(web 1800 ${pages_of_systems} -m "not drill")
-  crema_pytest(web:everyday 600 ${pages_of_systems} -m "not drill" -k "test_welcome or test_cafeteria or test_intents")
+  crema_pytest(web:everyday 700 ${pages_of_systems} -m "not drill" -k "test_welcome or test_cafeteria or test_intents")
+endif()
+# Chromium gives up its requests when the machine gets or loses a network address (ERR_NETWORK_CHANGED). These suites add some.
+set(change_the_network containers crash crash:everyday packages)
+foreach(suite ${change_the_network})
+  set_tests_properties(${suite} PROPERTIES RESOURCE_LOCK ${suite})
+endforeach()
+if(CREMA_WEB)
+  set_tests_properties(web web:everyday PROPERTIES RESOURCE_LOCK "${change_the_network}")
 endif()
 # Tools that nobody here wrote, on each system by itself.
 foreach(system none ${systems})

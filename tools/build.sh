@@ -22,7 +22,7 @@ fi
 
 targets=("$@")
 [[ ${#targets[@]} -gt 0 ]] || targets=(all)
-ninja=(ninja -C "$source_dir/build/$preset" "${targets[@]}")
+ninja=(ninja -C "$source_dir/build/$preset" -j "$(nproc)" "${targets[@]}")
 # With ninja's own help about what is up to date left out, an unchanged tree builds without a word.
 [[ $("${ninja[@]}" -n) == *'ninja: no work to do'* ]] && exit 0
 # On a terminal, ninja has one line for its progress.

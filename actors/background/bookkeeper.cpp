@@ -1,7 +1,5 @@
 #include "actors/background/bookkeeper.hpp"
 
-#include <caf/send.hpp>
-
 #include "base/telemetry/log.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/layout.hpp"
@@ -22,15 +20,6 @@ struct write_down_now {};
 
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::read_journal_on)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::something_waits)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::count_now)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::write_down_now)
-
-namespace crema::actors {
-
 bookkeeper::bookkeeper(caf::actor_config& cfg, services& shared)
     : base_actor(cfg), shared_(shared), written_up_to_(shared.books.position()) {}
 
@@ -39,10 +28,10 @@ caf::behavior bookkeeper::make_behavior() {
   const auto self = caf::actor_cast<caf::actor_addr>(this);
   listener_ = shared_.journal.add_listener([self, &books = shared_.books](const committed_batch_ptr& b) {
     if (!books.add(b)) return;
-    if (const auto target = caf::actor_cast<caf::actor>(self)) caf::anon_send(target, something_waits{});
+    send_to(caf::actor_cast<caf::actor>(self), something_waits{});
   });
-  send(this, read_journal_on{});
-  return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { delayed_send(this, count_every, count_now{}); },
+  send_to(this, read_journal_on{});
+  return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { send_after(this, count_every, count_now{}); },
                 [this](count_now) { count(); }, [this](write_down_now) { write_down(); });
 }
 
@@ -53,14 +42,14 @@ void bookkeeper::on_exit() {
 
 void bookkeeper::read_journal() try {
   if (count_from_journal()) {
-    send(this, read_journal_on{});
+    send_to(this, read_journal_on{});
     return;
   }
   shared_.books.follow(shared_.time.wall());
   count();
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::warn, "the books cannot be counted now; it is tried again", {{"error", e.what()}});
-  delayed_send(this, read_again_after, read_journal_on{});
+  send_after(this, read_again_after, read_journal_on{});
 }
 
 // True: there is more. What is damaged is passed over, and what it counted is missing in the books from then on.
@@ -87,7 +76,7 @@ bool bookkeeper::count_from_journal() {
 void bookkeeper::count() {
   if (shared_.books.position() == written_up_to_ || will_write_) return;
   will_write_ = true;
-  delayed_send(this, write_down_every, write_down_now{});
+  send_after(this, write_down_every, write_down_now{});
 }
 
 void bookkeeper::write_down() {

@@ -1,7 +1,5 @@
 #include "actors/background/fault_keeper.hpp"
 
-#include <caf/send.hpp>
-
 namespace crema::actors {
 
 namespace {
@@ -29,12 +27,6 @@ delivery_ptr copy_of(const delivery& d) {
   return c;
 }
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look_around)
-
-namespace crema::actors {
 
 fault_keeper::fault_keeper(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
 
@@ -168,7 +160,7 @@ void fault_keeper::tick() {
   const bool busy = !lines_.empty() || !lost_.empty();
   if (ticking_ || (!busy && !shared_.faults.next_end_ms())) return;
   ticking_ = true;
-  delayed_send(this, busy ? tick_busy : tick_idle, look_around{});
+  send_after(this, busy ? tick_busy : tick_idle, look_around{});
 }
 
 }  // namespace crema::actors

@@ -27,34 +27,26 @@ struct keys_forgotten {
 
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look_after)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::keys_forgotten)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::scrub_on)
-
-namespace crema::actors {
-
 housekeeper::housekeeper(caf::actor_config& cfg, services& shared)
     : base_actor(cfg),
       shared_(shared),
       forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::forgotten_key()).value_or(0)) {}
 
 caf::behavior housekeeper::make_behavior() {
-  delayed_send(this, look_every, look_after{});
-  if (shared_.settings.scrub_bytes_per_s > 0) send(this, scrub_on{});
+  send_after(this, look_every, look_after{});
+  if (shared_.settings.scrub_bytes_per_s > 0) send_to(this, scrub_on{});
   return handle(
       [this](look_after) {
         if (!forgetting_) forget_keys();
         look_for_room();
         trim_when_idle();
-        delayed_send(this, look_every, look_after{});
+        send_after(this, look_every, look_after{});
       },
       [this](keys_forgotten some) {
         forgetting_ = false;
         if (some.go_on) forget_keys();
       },
-      [this](scrub_on) { delayed_send(this, scrub(), scrub_on{}); });
+      [this](scrub_on) { send_after(this, scrub(), scrub_on{}); });
 }
 
 // In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.

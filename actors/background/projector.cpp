@@ -1,7 +1,5 @@
 #include "actors/background/projector.hpp"
 
-#include <caf/send.hpp>
-
 #include "base/telemetry/log.hpp"
 #include "storage/journal/journal_reader.hpp"
 
@@ -37,15 +35,6 @@ bool took_too_long(const std::exception& e) noexcept {
 
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::written)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::round_passed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::read_on)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look_whether_over)
-
-namespace crema::actors {
-
 projector::projector(caf::actor_config& cfg, services& shared, const context_declaration& context, std::uint64_t epoch,
                      std::shared_ptr<projection_failures> failures)
     : base_actor(cfg),
@@ -57,9 +46,7 @@ projector::projector(caf::actor_config& cfg, services& shared, const context_dec
 caf::behavior projector::make_behavior() {
   // A weak handle: the listener must not keep a stopped projector alive.
   const auto self = caf::actor_cast<caf::actor_addr>(this);
-  listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) {
-    if (const auto target = caf::actor_cast<caf::actor>(self)) caf::anon_send(target, b);
-  });
+  listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
   // What a predecessor appended last is durable once this passes: only then does the checkpoint tell where to go on.
   shared_.journal.after_durable(this, read_on{}, guard_);
   return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
@@ -70,7 +57,7 @@ caf::behavior projector::make_behavior() {
                 [this](round_passed) { rest(); }, [this](read_on) { work(); },
                 [this](look_whether_over) {
                   if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms())) {
-                    delayed_send(this, look_at_stall_every, look_whether_over{});
+                    send_after(this, look_at_stall_every, look_whether_over{});
                   } else {
                     stalled_by_ = 0;
                     work();
@@ -110,7 +97,7 @@ void projector::work() {
     if (!views_) load();
     behind_ = reading_ ? apply_from_journal() : apply_live();
     write();
-    if (behind_ && !writing_) send(this, read_on{});
+    if (behind_ && !writing_) send_to(this, read_on{});
   } catch (const std::exception& e) {
     // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
     telemetry::log(telemetry::level::warn, "a view could not take in an event", {{"context", context_.name}, {"error", e.what()}});
@@ -122,7 +109,7 @@ bool projector::stalled() {
   if (stalled_by_ != 0 || !shared_.faults.watching()) return stalled_by_ != 0;
   if (const auto hit = shared_.faults.at_projector(context_.index, shared_.time.steady_ms())) {
     stalled_by_ = hit->fault;
-    delayed_send(this, look_at_stall_every, look_whether_over{});
+    send_after(this, look_at_stall_every, look_whether_over{});
   }
   return stalled_by_ != 0;
 }

@@ -7,8 +7,8 @@
 #include <map>
 #include <memory>
 #include <string>
-#include "actors/runtime/base_actor.hpp"
 
+#include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/services.hpp"
 #include "storage/tables/projection.hpp"
 
@@ -54,5 +54,3 @@ class projector : public base_actor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::committed_batch_ptr)

@@ -1,7 +1,6 @@
 #include "actors/background/timers.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/layout.hpp"
@@ -13,13 +12,6 @@ constexpr std::int64_t look_again_ms = 60000;  // a jump of the wall clock is no
 struct look {};
 struct timers_on_disk {};
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::timers_on_disk)
-
-namespace crema::actors {
 
 timer_service::timer_service(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
 
@@ -116,7 +108,7 @@ void timer_service::arm() {
   if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
   const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
   armed_for_ms_ = shared_.time.wall().ms + wait;
-  delayed_send(this, milliseconds(wait), look{});
+  send_after(this, milliseconds(wait), look{});
 }
 
 }  // namespace crema::actors

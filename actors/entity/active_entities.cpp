@@ -37,7 +37,7 @@ void active_entities::deliver(delivery_ptr d) {
   touch(at);
   auto& s = *at;
   if (s.state == slot_state::active) {
-    send_to(s, std::move(d));
+    hand_over(s, std::move(d));
     return;
   }
   // Messages that come back from a failed aggregate and newer ones meet here: by their place in the log, each sender's order holds.
@@ -76,15 +76,15 @@ void active_entities::start(slot& s) {
     cached_.erase(cached);
   }
   if (const auto waiting = std::exchange(s.waiting, nullptr))
-    for (auto& d : *waiting) send_to(s, std::move(d));
+    for (auto& d : *waiting) hand_over(s, std::move(d));
 }
 
-void active_entities::send_to(slot& s, delivery_ptr d) {
+void active_entities::hand_over(slot& s, delivery_ptr d) {
   ++s.by.sent;
   if (std::exchange(s.by.knows_aggregate, true))
-    caf::anon_send(s.by.handle, std::move(d));
+    send_to(s.by.handle, std::move(d));
   else
-    caf::anon_send(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
+    send_to(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
 }
 
 void active_entities::touch(place p) {
@@ -172,7 +172,7 @@ void active_entities::passivate(place p) {
   if (pooled_.size() < pooled_max)
     pooled_.push_back(std::move(p->by));
   else
-    caf::anon_send(p->by.handle, retire{});
+    send_to(p->by.handle, retire{});
   forget(p);
 }
 

@@ -69,7 +69,7 @@ class active_entities {
 
   place activate(std::uint64_t id, const std::string& key);
   void start(slot& s);
-  void send_to(slot& s, delivery_ptr d);
+  void hand_over(slot& s, delivery_ptr d);
   void touch(place p);
   void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
   void forget(place p);

@@ -1,7 +1,6 @@
 #include "actors/entity/entity.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
@@ -18,13 +17,6 @@ struct caught_up {  // to an entity that waits for reference data
 constexpr milliseconds look_whether_over_every{100};
 
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::go_on)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::caught_up)
-
-namespace crema::actors {
 
 entity::entity(caf::actor_config& cfg, services& shared, identity who, caf::actor supervisor)
     : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {}
@@ -67,7 +59,7 @@ void entity::on_exit() {
   if (chain_ && chain_->cause) record_handled(*chain_->cause, true, "restarted");
   chain_.reset();
   obstacle_.reset();
-  if (!ending_) send(supervisor_, entity_ended{who_.id, who_.incarnation});
+  if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
 }
 
 // ---- one message at a time
@@ -145,7 +137,7 @@ void entity::begin(delivery_ptr d) {
   if (answers_somebody && s.slow_max.count() > 0) {
     busy_ = true;
     make_obstacle().slowed = std::move(d);
-    delayed_send(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
+    send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
     return;
   }
   decide_and_act(std::move(d), nullptr);
@@ -154,7 +146,7 @@ void entity::begin(delivery_ptr d) {
 void entity::go_on_with_slowed() {
   auto& h = make_obstacle();
   if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms())) {
-    delayed_send(this, look_whether_over_every, go_on{});
+    send_after(this, look_whether_over_every, go_on{});
     return;
   }
   h.hung_by = 0;
@@ -167,7 +159,7 @@ void entity::await_reference_data(delivery_ptr d) {
   busy_ = true;
   make_obstacle().slowed = std::move(d);
   shared_.references->renew([self = caf::actor_cast<caf::actor_addr>(this)](std::optional<rejection> why) {
-    if (const auto waiting = caf::actor_cast<caf::actor>(self)) caf::anon_send(waiting, caught_up{std::move(why)});
+    send_to(caf::actor_cast<caf::actor>(self), caught_up{std::move(why)});
   });
 }
 
@@ -200,7 +192,7 @@ bool entity::struck(delivery_ptr& d) {
     case fault_kind::crash:
       // Its supervisor hears of the end before the delivery comes back to it.
       ending_ = true;
-      send(supervisor_, entity_ended{who_.id, who_.incarnation});
+      send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
       quit(caf::exit_reason::kill);
       d.reset();
       break;
@@ -208,7 +200,7 @@ bool entity::struck(delivery_ptr& d) {
       busy_ = true;
       make_obstacle().slowed = std::move(d);
       obstacle_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
-      delayed_send(this, obstacle_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
+      send_after(this, obstacle_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
   }
   return true;
 }
@@ -272,7 +264,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
 
 void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {
   ending_ = true;
-  send(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, counts});
+  send_to(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, counts});
   quit(caf::sec::runtime_error);
 }
 

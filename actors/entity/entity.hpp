@@ -165,8 +165,3 @@ class entity : public base_actor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::become_aggregate)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::retire)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::handler_failed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::entity_ended)

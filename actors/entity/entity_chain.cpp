@@ -1,6 +1,5 @@
 // The part of an entity that asks partners, and goes on once all of them have answered, or one has refused.
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "actors/entity/entity.hpp"
 
@@ -45,7 +44,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
       continue;
     }
     if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
-      caf::anon_send(bulkhead, delivery_ptr(std::move(a)));
+      send_to(bulkhead, delivery_ptr(std::move(a)));
     else
       shared_.dispatcher.deliver(std::move(a));
   }
@@ -63,13 +62,12 @@ bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declare
     throw std::logic_error("'" + declaration().name + "' asks '" + receiver.name + "' for " + std::string(declared.command->name) +
                            ", which lives in another shard; place both by the same value (placed_by, lives_with)");
   const auto self = caf::actor_cast<caf::actor_addr>(this);  // weak: nobody waits for the answer where this actor ends
-  shared_.read(
-      {false, receiver.index}, asked.to.id,
-      [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
-        if (const auto asker = caf::actor_cast<caf::actor>(self))
-          caf::anon_send(
-              asker, seen_elsewhere_ptr(std::make_shared<seen_elsewhere>(seen_elsewhere{ask, to.context, to.id, command, std::move(row)})));
-      });
+  shared_.read({false, receiver.index}, asked.to.id,
+               [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
+                 send_to(
+                     caf::actor_cast<caf::actor>(self),
+                     seen_elsewhere_ptr(std::make_shared<seen_elsewhere>(seen_elsewhere{ask, to.context, to.id, command, std::move(row)})));
+               });
   return true;
 }
 

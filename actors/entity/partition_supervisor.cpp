@@ -1,7 +1,6 @@
 #include "actors/entity/partition_supervisor.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
@@ -26,16 +25,6 @@ struct undo_again {
 
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::barrier_passed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::read_more)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::sweep_now)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::restart_now)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::undo_again)
-
-namespace crema::actors {
-
 partition_supervisor::partition_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard)
     : base_actor(cfg),
       shared_(shared),
@@ -50,7 +39,7 @@ caf::behavior partition_supervisor::make_behavior() {
   // In the directory before the barrier is queued: a message behind the barrier that found nobody would be lost until the next start.
   shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
   open_lane();
-  delayed_send(this, sweep_every, sweep_now{});
+  send_after(this, sweep_every, sweep_now{});
   return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
                 [this](const entity_ended& m) {
                   if (const auto id = entities_.ended(m)) restart_later(*id);
@@ -67,7 +56,7 @@ caf::behavior partition_supervisor::make_behavior() {
                 [this](sweep_now) {
                   if (inbox_.state() == inbox::phase::live) receive_parked();
                   entities_.sweep();
-                  delayed_send(this, sweep_every, sweep_now{});
+                  send_after(this, sweep_every, sweep_now{});
                 });
 }
 
@@ -264,7 +253,7 @@ void partition_supervisor::undo_later(delivery_ptr d, const std::string& error) 
                   {"undo", std::string(name_of(*d))},
                   {"attempts", std::to_string(d->attempts)},
                   {"wait_ms", std::to_string(wait.count())}});
-  delayed_send(this, wait, undo_again{d->ref});
+  send_after(this, wait, undo_again{d->ref});
   failing_undos_.emplace(d->ref, std::move(d));
 }
 
@@ -275,7 +264,7 @@ void partition_supervisor::restart_later(std::uint64_t id) {
   const auto wait = restart_policy::backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
   append_request barrier;
   const auto self = caf::actor_cast<caf::actor>(this);
-  barrier.on_durable.push_back([self, wait, id] { caf::delayed_anon_send(self, wait, restart_now{id}); });
+  barrier.on_durable.push_back([self, wait, id] { send_after(self, wait, restart_now{id}); });
   (void)shared_.journal.append(std::move(barrier));
 }
 

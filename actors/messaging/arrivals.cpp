@@ -1,7 +1,5 @@
 #include "actors/messaging/arrivals.hpp"
 
-#include <caf/send.hpp>
-
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -10,12 +8,6 @@ namespace crema::actors {
 namespace {
 struct predecessor_is_on_disk {};
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::predecessor_is_on_disk)
-
-namespace crema::actors {
 
 caf::behavior arrivals::make_behavior() {
   shared_.journal.after_durable(this, predecessor_is_on_disk{});

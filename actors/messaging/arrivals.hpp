@@ -2,7 +2,6 @@
 // as the messages. From there they go their way as all others do.
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <functional>
 #include <map>
 #include <utility>
@@ -36,5 +35,3 @@ class arrivals : public base_actor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::arriving)

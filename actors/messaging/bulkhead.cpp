@@ -1,7 +1,6 @@
 #include "actors/messaging/bulkhead.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "base/telemetry/log.hpp"
 
@@ -17,12 +16,6 @@ ask_reply_ptr failure(std::uint64_t ask, rejection why) {
   return r;
 }
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::sweep_deadlines)
-
-namespace crema::actors {
 
 bulkhead::bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
     : base_actor(cfg),
@@ -52,7 +45,7 @@ caf::behavior bulkhead::make_behavior() {
 
 void bulkhead::on_exit() {
   for (auto& [number, c] : calls_)
-    anon_send(c.asker, failure(c.ask, {rejection_kind::failed, "The bulkhead of '" + context_.name + "' was restarted.", {}, 0}));
+    send_to(c.asker, failure(c.ask, {rejection_kind::failed, "The bulkhead of '" + context_.name + "' was restarted.", {}, 0}));
   calls_.clear();
   for (auto& d : waiting_) refuse(*d, "The bulkhead of '" + context_.name + "' was restarted.", 1000);
   waiting_.clear();
@@ -119,7 +112,7 @@ void bulkhead::on_reply(ask_reply_ptr reply) {
   }
   auto c = std::move(at->second);
   r.ask = c.ask;
-  caf::anon_send(c.asker, std::move(reply));
+  send_to(c.asker, std::move(reply));
   finish(at->first, std::move(c), result);
 }
 
@@ -158,7 +151,7 @@ void bulkhead::sweep() {
     ++status_.timed_out;
     timed_out_counter_.add();
     last_error_ = "'" + context_.name + "' did not answer in time.";
-    send(c.asker, failure(c.ask, {rejection_kind::timed_out, last_error_, {}, 0}));
+    send_to(c.asker, failure(c.ask, {rejection_kind::timed_out, last_error_, {}, 0}));
     finish(number, std::move(c), call_result::failure);
   }
   if (a_waiting_one_is_late) {
@@ -178,7 +171,7 @@ void bulkhead::arm() {
   const auto next = deadlines_.begin()->first;
   if (armed_for_ms_ && *armed_for_ms_ <= next) return;
   armed_for_ms_ = next;
-  delayed_send(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), sweep_deadlines{});
+  send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), sweep_deadlines{});
 }
 
 void bulkhead::refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms) {

@@ -9,8 +9,8 @@
 #include <set>
 #include <string>
 #include <utility>
-#include "actors/runtime/base_actor.hpp"
 
+#include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/circuit_breaker.hpp"
 #include "actors/runtime/services.hpp"
 

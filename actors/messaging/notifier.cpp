@@ -1,7 +1,6 @@
 #include "actors/messaging/notifier.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <mutex>
 
 #include "actors/runtime/restart_policy.hpp"
@@ -34,17 +33,6 @@ struct on_disk_now {};
 
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::lane_open)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::posted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::read_further)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::try_again)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::consumed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::on_disk_now)
-
-namespace crema::actors {
-
 // A try may end when the notifier, and all actors with it, are gone: then nobody is told.
 class notifier::return_address {
  public:
@@ -55,7 +43,7 @@ class notifier::return_address {
   }
   void tell(posted outcome) {
     const std::lock_guard lock(mutex_);
-    if (to_) caf::anon_send(to_, std::move(outcome));
+    if (to_) send_to(to_, std::move(outcome));
   }
 
  private:
@@ -150,7 +138,7 @@ void notifier::receive(const stored_message_ptr& m) {
 void notifier::go_on() {
   read_on();
   send_ready();
-  if (inbox_.state() == inbox::phase::reading && waiting_.empty()) send(this, read_further{});
+  if (inbox_.state() == inbox::phase::reading && waiting_.empty()) send_to(this, read_further{});
 }
 
 void notifier::read_on() {
@@ -227,7 +215,7 @@ void notifier::wake_for_retries() {
   const auto wait = std::max<std::int64_t>(0, *due - shared_.time.steady_ms());
   if (wait == 0) return;  // it waits for a place, and whoever frees one looks again
   wakes_at_ms_ = due;
-  delayed_send(this, milliseconds(wait), try_again{*due});
+  send_after(this, milliseconds(wait), try_again{*due});
 }
 
 stored_message_ptr notifier::read_again(const storage::outbox_ref& ref) {

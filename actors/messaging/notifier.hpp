@@ -14,9 +14,9 @@
 #include <string>
 #include <unordered_map>
 #include <vector>
-#include "actors/runtime/base_actor.hpp"
 
 #include "actors/messaging/failing_receivers.hpp"
+#include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "actors/runtime/services.hpp"
 #include "behaviors/core/notification_sink.hpp"

@@ -1,6 +1,5 @@
 #include "actors/messaging/relay.hpp"
 
-#include <caf/send.hpp>
 #include <utility>
 
 #include "storage/tables/layout.hpp"
@@ -18,13 +17,6 @@ struct look_for_receipt {
 };
 
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::lane_is_on_disk)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look_for_receipt)
-
-namespace crema::actors {
 
 relay::relay(caf::actor_config& cfg, services& shared, fence guard)
     : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
@@ -62,7 +54,7 @@ void relay::send_next() {
 
 void relay::send_now() {
   shared_.send_to_shard(under_way_->what);
-  delayed_send(this, send_again_after, look_for_receipt{under_way_->what.last});
+  send_after(this, send_again_after, look_for_receipt{under_way_->what.last});
 }
 
 std::optional<relay::sent> relay::read_next() const {

@@ -4,7 +4,6 @@
 // A batch or its receipt may be lost. It is sent again, to whoever leads that shard then, and arrivals.hpp knows it.
 #pragma once
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <optional>
 #include <vector>
 
@@ -42,5 +41,3 @@ class relay : public base_actor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::batch_receipt)

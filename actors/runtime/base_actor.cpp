@@ -27,6 +27,7 @@ caf::behavior base_actor::stay_alive() {
 
 [[gnu::flatten]] caf::mailbox_element_ptr base_actor::next_message() {
   mailbox_.fetch_more();
+  happens_after(this);
   auto& urgent = std::get<urgent_queue_index>(mailbox_.queue().queues());
   return urgent.empty() ? std::get<normal_queue_index>(mailbox_.queue().queues()).take_front() : urgent.take_front();
 }
@@ -37,7 +38,6 @@ caf::resumable::resume_result base_actor::resume(caf::execution_unit* host, std:
   if (!activate(host)) return done;
   for (std::size_t taken = 0; taken < messages_max; ++taken) {
     if (const auto message = next_message()) {
-      happens_after(this);
       const auto result = reactivate(*message);
       if (result == activation_result::terminated || (result != activation_result::success && finalize())) return done;
     }

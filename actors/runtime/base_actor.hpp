@@ -8,6 +8,8 @@
 #include <functional>
 #include <typeinfo>
 
+#include "actors/runtime/envelope.hpp"
+
 namespace crema::actors {
 
 class base_actor : public caf::event_based_actor {
@@ -37,9 +39,9 @@ class base_actor : public caf::event_based_actor {
   // Crema is linked as one program, so a type has one type_info.
   template <class Handler, class Message>
   static bool offer(caf::mailbox_element& element, const Handler& to, void (Handler::*)(Message) const) {
-    using typed = caf::mailbox_element_vals<std::decay_t<Message>>;
+    using typed = envelope<std::decay_t<Message>>;
     if (&typeid(element) != &typeid(typed)) return false;
-    to(std::get<0>(static_cast<typed&>(element).data()));
+    to(static_cast<typed&>(element).message);
     return true;
   }
   static caf::behavior stay_alive();

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <caf/event_based_actor.hpp>
-#include <caf/send.hpp>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -22,6 +21,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/envelope.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "storage/journal/journal_writer.hpp"
@@ -68,7 +68,7 @@ class journal {
   /// nothing comes.
   template <class Message>
   std::shared_ptr<const storage::journal_record> append_and_tell(append_request request, caf::event_based_actor* who, Message message) {
-    request.on_durable.push_back([to = caf::actor_cast<caf::actor>(who), m = std::move(message)] { caf::anon_send(to, m); });
+    request.on_durable.push_back([to = caf::actor_cast<caf::actor>(who), m = std::move(message)] { send_to(to, m); });
     return append(std::move(request));
   }
   /// The same, with nothing but the message; under `guard`, for as long as that lane accepts it.

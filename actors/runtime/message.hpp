@@ -4,7 +4,6 @@
 #pragma once
 
 #include <caf/actor.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/runtime/envelope.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "storage/journal/record.hpp"
 
@@ -128,11 +128,3 @@ struct detoured {
 struct faults_changed {};
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::delivery_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::ask_reply_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::seen_elsewhere_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::stored_message_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::more_leaves)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::detoured)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::faults_changed)

@@ -1,7 +1,6 @@
 #include "actors/runtime/message_dispatcher.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "actors/runtime/services.hpp"
 
@@ -115,13 +114,13 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
   if (d->kind == delivery_kind::request || d->kind == delivery_kind::undo || !shared_.faults.watching_links()) return false;
   const auto keeper = shared_.directory.fault_keeper.get();
   if (!keeper) return false;
-  caf::anon_send(keeper, detoured{std::move(d), shared_.faults.keep_watching_links()});
+  send_to(keeper, detoured{std::move(d), shared_.faults.keep_watching_links()});
   return true;
 }
 
 void message_dispatcher::hand_over(delivery_ptr d) {
   if (const auto handle = shared_.directory.partition(shared_.lane_of(d->to)).get()) {
-    caf::anon_send(handle, std::move(d));
+    send_to(handle, std::move(d));
     return;
   }
   switch (d->kind) {
@@ -149,7 +148,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++shared_.waiting_in(m.ref.where);
   if (storage::leaves_for(m.ref.where)) {
-    if (const auto handle = shared_.directory.relay(m.ref.where).get()) caf::anon_send(handle, more_leaves{});
+    send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
     return;
   }
   if (m.compensating) {
@@ -157,11 +156,9 @@ void message_dispatcher::dispatch(const storage::stored_message& m) {
     shared_.undos.enter({m.ref, m.to, std::string(m.payload.type().name)});
   }
   if (m.due_ms > 0) {
-    if (const auto handle = shared_.directory.timers.get())
-      caf::anon_send(handle, stored_message_ptr(std::make_shared<storage::stored_message>(m)));
+    send_to(shared_.directory.timers.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
   } else if (m.ref.where.partition == storage::notification_partition) {
-    if (const auto handle = shared_.directory.notifier(m.to.context).get())
-      caf::anon_send(handle, stored_message_ptr(std::make_shared<storage::stored_message>(m)));
+    send_to(shared_.directory.notifier(m.to.context).get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
   } else {
     deliver(delivery_of(m));
   }
@@ -199,8 +196,8 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
   shared_.undos.enter({ref, step.subject, step.undo ? std::string(step.undo.type().name) : "undo"});
   // Through the bulkhead, like the asks: what undoes an ask arrives before the same ask comes again.
   auto d = delivery_of(ref, step);
-  if (const auto handle = shared_.directory.bulkhead(step.subject.context).get())
-    caf::anon_send(handle, std::move(d));
+  if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get())
+    send_to(bulkhead, std::move(d));
   else
     deliver(std::move(d));
 }
@@ -222,7 +219,7 @@ void message_dispatcher::refuse(delivery& d, rejection why) {
     r.ask = d.ask;
     r.depends_on = d.depends_on;
     r.refused = std::move(why);
-    caf::anon_send(d.reply_to, std::make_shared<ask_reply>(std::move(r)));
+    send_to(d.reply_to, std::make_shared<ask_reply>(std::move(r)));
   }
 }
 
@@ -252,7 +249,7 @@ void message_dispatcher::reply(delivery& d, ask_reply answer) {
   acknowledge(d);
   answer.ask = d.ask;
   answer.depends_on = d.depends_on;
-  caf::anon_send(d.reply_to, std::make_shared<ask_reply>(std::move(answer)));
+  send_to(d.reply_to, std::make_shared<ask_reply>(std::move(answer)));
 }
 
 void message_dispatcher::deliver_again(delivery&& d) {

@@ -1,7 +1,6 @@
 #include "actors/supervision/context_supervisor.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/bulkhead.hpp"
@@ -16,12 +15,6 @@ constexpr milliseconds look_whether_open_every{2};
 constexpr std::size_t bulkhead_child = 0;
 }  // namespace
 
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::look_whether_open)
-
-namespace crema::actors {
-
 context_supervisor::context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context,
                                        std::shared_ptr<notification_sink> sink, bool running)
     : supervisor(cfg, shared, context.name + "/"), context_(context), sink_(std::move(sink)), running_(running) {}
@@ -32,15 +25,14 @@ caf::behavior context_supervisor::make_behavior() {
   supervise(children_of_context());
   start(bulkhead_child);
   if (running_) start_context();
-  return caf::message_handler{[this](const switch_request& r) { switch_to(r); },
-                              [this](look_whether_open) {
-                                if (!running_ || is_stopping()) return;
-                                if (shared_.contexts[context_.index].lanes_closed.load() > 0)
-                                  delayed_send(this, look_whether_open_every, look_whether_open{});
-                                else
-                                  finish_switch();
-                              }}
-      .or_else(supervising());
+  return supervising([this](const switch_request& r) { switch_to(r); },
+                     [this](look_whether_open) {
+                       if (!running_ || is_stopping()) return;
+                       if (shared_.contexts[context_.index].lanes_closed.load() > 0)
+                         send_after(this, look_whether_open_every, look_whether_open{});
+                       else
+                         finish_switch();
+                     });
 }
 
 std::vector<supervisor::child> context_supervisor::children_of_context() {
@@ -132,7 +124,7 @@ void context_supervisor::start_context() {
     if (!children()[i].handle) start(i);
   shared_.contexts[context_.index].running = shared_.contexts[context_.index].has_run = true;
   telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
-  delayed_send(this, look_whether_open_every, look_whether_open{});
+  send_after(this, look_whether_open_every, look_whether_open{});
 }
 
 // In reverse order of their start; the bulkhead stays and refuses at once.

@@ -59,5 +59,3 @@ class context_supervisor : public supervisor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::switch_request)

@@ -1,7 +1,6 @@
 #include "actors/supervision/root_supervisor.hpp"
 
 #include <caf/actor_system_config.hpp>
-#include <caf/send.hpp>
 
 #include "actors/background/bookkeeper.hpp"
 #include "actors/background/fault_keeper.hpp"
@@ -32,16 +31,16 @@ caf::behavior root_supervisor::make_behavior() {
   if (shared_.settings.place.shards > 1) all.push_back({from_other_shards});
   supervise(std::move(all));
   for (std::size_t i = 0; i < children().size(); ++i) start(i);
-  return caf::message_handler{[this](context_switch& m) {
-                                wanted_[m.context] = m.request.running;
-                                const auto& context = children()[m.context].handle;
-                                if (context)
-                                  send(context, std::move(m.request));
-                                else if (m.request.done)
-                                  m.request.done();
-                              },
-                              [this](faults_changed) { tell_of_faults(); }}
-      .or_else(supervising());
+  return supervising(
+      [this](context_switch& m) {
+        wanted_[m.context] = m.request.running;
+        const auto& context = children()[m.context].handle;
+        if (context)
+          send_to(context, std::move(m.request));
+        else if (m.request.done)
+          m.request.done();
+      },
+      [this](faults_changed) { tell_of_faults(); });
 }
 
 void root_supervisor::on_exit() {
@@ -90,10 +89,10 @@ std::string root_supervisor::fault_target(std::size_t i) const {
 }
 
 void root_supervisor::tell_of_faults() {
-  if (const auto keeper = shared_.directory.fault_keeper.get()) send(keeper, faults_changed{});
+  send_to(shared_.directory.fault_keeper.get(), faults_changed{});
   for (std::size_t i = 0; i < children().size(); ++i) {
     strike(i);
-    if (is_context(i) && children()[i].handle) send(children()[i].handle, faults_changed{});
+    if (is_context(i) && children()[i].handle) send_to(children()[i].handle, faults_changed{});
   }
   if (shared_.faults.at_child("root", shared_.time.steady_ms())) quit(caf::exit_reason::kill);
 }

@@ -42,5 +42,3 @@ class root_supervisor : public supervisor {
 };
 
 }  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::context_switch)

@@ -10,20 +10,10 @@
 namespace crema::actors {
 
 namespace {
-struct restart_child {
-  std::size_t which = 0;
-};
-
 restart_policy without_limit(const runtime_settings& s) {
   return {std::numeric_limits<std::uint32_t>::max(), s.restart_period, s.backoff_min, s.backoff_max};
 }
 }  // namespace
-
-}  // namespace crema::actors
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::actors::restart_child)
-
-namespace crema::actors {
 
 supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string path)
     : base_actor(cfg),
@@ -36,15 +26,6 @@ void supervisor::supervise(std::vector<child> children) {
   children_ = std::move(children);
   shared_.board.show_failures(path_, {});
   set_down_handler([this](caf::down_msg& m) { on_down(m); });
-}
-
-caf::message_handler supervisor::supervising() {
-  return {[this](const restart_child& m) {
-            if (!children_[m.which].handle && may_start(m.which)) start(m.which);
-          },
-          [this](faults_changed) {
-            for (std::size_t i = 0; i < children_.size(); ++i) strike(i);
-          }};
 }
 
 // Nobody is left to await them: they are killed, in reverse order of their start.
@@ -113,7 +94,7 @@ void supervisor::on_failed(std::size_t i, const caf::error& reason) {
   }
   telemetry::log(telemetry::level::warn, "a supervised actor ended and is restarted",
                  {{"child", path_ + c.name}, {"reason", c.last_failure}, {"wait_ms", std::to_string(wait->count())}});
-  delayed_send(this, *wait, restart_child{i});
+  send_after(this, *wait, restart_child{i});
 }
 
 void supervisor::escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }

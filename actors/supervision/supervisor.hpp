@@ -33,8 +33,18 @@ class supervisor : public base_actor {
 
   /// Once, before the first start.
   void supervise(std::vector<child> children);
-  /// Handlers that every supervisor has, behind its own.
-  caf::message_handler supervising();
+  /// As handle(), with the handlers that every supervisor has behind its own.
+  template <class... Handler>
+  caf::behavior supervising(Handler... own) {
+    return handle(
+        own...,
+        [this](const restart_child& m) {
+          if (!children_[m.which].handle && may_start(m.which)) start(m.which);
+        },
+        [this](faults_changed) {
+          for (std::size_t i = 0; i < children_.size(); ++i) strike(i);
+        });
+  }
   /// Where it is not running.
   void start(std::size_t i);
   /// Asks it to end; all_stopped() is called when the last of those has.
@@ -61,6 +71,10 @@ class supervisor : public base_actor {
   services& shared_;
 
  private:
+  struct restart_child {
+    std::size_t which = 0;
+  };
+
   void show(const child& c, const std::string& state, milliseconds waits = milliseconds(0));
   void on_down(const caf::down_msg& m);
   void on_failed(std::size_t i, const caf::error& reason);

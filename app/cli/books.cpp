@@ -5,6 +5,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -19,7 +20,7 @@ json member(const json& of, const char* key) {
 
 std::string amount_at(const json& j, const char* key) {
   const auto amount = member(j, key);
-  return amount.is_number_integer() ? amount.dump() : "?";
+  return amount.is_number_integer() ? dump_json(amount) : "?";
 }
 
 // "orders 12"
@@ -62,7 +63,7 @@ int show_books(const http_client& node, const screen& s) {
   if (!document) return 1;
   const int code = text_at(*document, "status") == "broken" ? 1 : 0;
   if (s.json) {
-    s.out << document->dump(2) << '\n';
+    s.out << dump_json(*document, 2) << '\n';
     return code;
   }
   const auto books = member(*document, "books");

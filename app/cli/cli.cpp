@@ -10,6 +10,7 @@
 #include "app/cli/remote.hpp"
 #include "app/cli/trace.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "config/explain.hpp"
 #include "config/shapes.hpp"
 
@@ -500,7 +501,7 @@ class command_line {
     auto& c = add_command(group, "explain", "Print every setting: meaning, default, bounds, value and where it came from", [this] {
       const auto v = settings();
       if (args_.json)
-        out_ << config::explain_json(v).dump(2) << '\n';
+        out_ << dump_json(config::explain_json(v), 2) << '\n';
       else
         out_ << config::explain_text(v);
       return ok;

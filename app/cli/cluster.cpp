@@ -8,6 +8,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -28,7 +29,7 @@ std::string role_of(const json& member) {
   auto role = text_at(member, "role");
   if (const auto leads = member.find("leads"); leads != member.end() && leads->is_array() && !leads->empty()) {
     role = "leads";
-    for (const auto& shard : *leads) role += (role == "leads" ? " " : ", ") + shard.dump();
+    for (const auto& shard : *leads) role += (role == "leads" ? " " : ", ") + dump_json(shard);
   }
   return role + (member.value("drained", false) ? ", drained" : "");
 }
@@ -60,7 +61,7 @@ int show_cluster(const http_client& node, const screen& s) {
   const auto document = fetch(node, s, "/actuator/cluster");
   if (!document) return 1;
   if (s.json) {
-    s.out << document->dump(2) << '\n';
+    s.out << dump_json(*document, 2) << '\n';
     return 0;
   }
   if (const auto problems = document->find("problems"); problems != document->end() && problems->is_array())

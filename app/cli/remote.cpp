@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "app/cli/terminal.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -24,7 +25,7 @@ std::string text_of(const json& object, const char* key) {
 }
 
 int fail(const screen& s, const http_client& node, const answer& a) {
-  const auto problem = json::parse(a.body, nullptr, false);
+  const auto problem = json_or_discarded(a.body);
   auto why = text_of(problem, "detail");
   if (why.empty()) why = text_of(problem, "title");
   s.err << "crema: " << node.url() << " answered " << a.status << (why.empty() ? "" : ": " + why) << '\n';
@@ -44,7 +45,7 @@ int list(const http_client& node, const screen& s, const char* target, const cha
   const auto document = fetch(node, s, target);
   if (!document) return 1;
   if (s.json)
-    s.out << document->dump(2) << '\n';
+    s.out << dump_json(*document, 2) << '\n';
   else
     print_table(s.out, rows_of(*document, key), columns, nothing);
   return 0;
@@ -109,7 +110,7 @@ class event_printer {
 
  private:
   void line(std::string_view text) {
-    auto event = json::parse(text, nullptr, false);
+    auto event = json_or_discarded(text);
     if (!event.is_object()) return;  // a blank line is a sign of life
     if (const auto at = event.find("offset"); at != event.end() && at->is_number_unsigned()) next_ = at->get<std::uint64_t>() + 1;
     if (screen_.json) {
@@ -121,7 +122,7 @@ class event_printer {
                 << text_of(event, "eventType");
     for (const auto* shown : {"offset", "timestamp", "context", "eventType", "traceId"}) event.erase(shown);
     for (const auto& [name, value] : event.items())
-      screen_.out << "  " << one_line(name) << '=' << one_line(value.is_string() ? value.get<std::string>() : value.dump(), 200);
+      screen_.out << "  " << one_line(name) << '=' << one_line(value.is_string() ? value.get<std::string>() : dump_json(value), 200);
     screen_.out << '\n';
   }
 
@@ -138,7 +139,7 @@ std::optional<json> fetch(const http_client& node, const screen& s, const std::s
     (void)fail(s, node, a);
     return std::nullopt;
   }
-  auto document = json::parse(a.body, nullptr, false);
+  auto document = json_or_discarded(a.body);
   if (!document.is_discarded()) return std::optional(std::move(document));
   s.err << "crema: " << node.url() << " answered something else than JSON; is it a crema?\n";
   return std::nullopt;
@@ -146,16 +147,16 @@ std::optional<json> fetch(const http_client& node, const screen& s, const std::s
 
 int show_health(const http_client& node, const screen& s, bool live) {
   const auto a = node.send({.target = live ? "/actuator/health/liveness" : "/actuator/health"});
-  const auto document = json::parse(a.body, nullptr, false);
+  const auto document = json_or_discarded(a.body);
   const auto state = text_of(document, "status");
   if (state.empty()) return fail(s, node, a);
   if (s.json) {
-    s.out << document.dump(2) << '\n';
+    s.out << dump_json(document, 2) << '\n';
   } else {
     s.out << state << '\n';
     if (const auto components = document.find("components"); components != document.end())
       for (const auto& [name, c] : components->items())
-        if (text_of(c, "status") == "DOWN") s.out << "  " << one_line(name) << ": " << one_line(c.dump(), 400) << '\n';
+        if (text_of(c, "status") == "DOWN") s.out << "  " << one_line(name) << ": " << one_line(dump_json(c), 400) << '\n';
   }
   return a.status == 200 ? 0 : 1;
 }
@@ -219,10 +220,10 @@ int list_faults(const http_client& node, const screen& s) {
 }
 
 int add_fault(const http_client& node, const screen& s, const json& fields) {
-  const auto a = node.send({.method = "POST", .target = "/actuator/faults", .body = fields.dump()});
+  const auto a = node.send({.method = "POST", .target = "/actuator/faults", .body = dump_json(fields)});
   if (a.status >= 300) return fail(s, node, a);
-  const auto added = json::parse(a.body, nullptr, false);
-  const auto id = added.is_object() && added.contains("id") ? one_line(added["id"].dump()) : std::string("?");
+  const auto added = json_or_discarded(a.body);
+  const auto id = added.is_object() && added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
   if (s.json)
     s.out << a.body << '\n';
   else
@@ -241,7 +242,7 @@ int backup(const http_client& node, const screen& s, const std::string& director
   const auto absolute = std::filesystem::absolute(directory).lexically_normal().string();
   json wanted{{"directory", absolute}};
   if (incremental) wanted["incremental"] = true;
-  const request r{.method = "POST", .target = "/actuator/backup", .body = wanted.dump(), .time_limit = backup_limit};
+  const request r{.method = "POST", .target = "/actuator/backup", .body = dump_json(wanted), .time_limit = backup_limit};
   return change(node, s, r, "The backup is in " + absolute + ". Restore it with: crema restore " + absolute + " --data NEW_DIRECTORY");
 }
 

@@ -6,6 +6,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -94,7 +95,7 @@ int show_supervisors(const http_client& node, const screen& s, bool all) {
   const auto tree = fetch(node, s, "/actuator/supervisors");
   if (!tree) return 1;
   if (s.json) {
-    s.out << tree->dump(2) << '\n';
+    s.out << dump_json(*tree, 2) << '\n';
     return 0;
   }
   s.out << text_at(*tree, "name") << "  " << text_at(*tree, "strategy") << ", gives up beyond " << number_at(*tree, "intensity")

@@ -9,6 +9,7 @@
 #include <ostream>
 #include <string_view>
 
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::cli {
@@ -80,7 +81,7 @@ bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) !
 std::string cell(const nlohmann::json& row, const std::string& column) {
   const auto at = row.find(column);
   if (at == row.end() || at->is_null()) return "";
-  return one_line(at->is_string() ? at->get<std::string>() : at->dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  return one_line(at->is_string() ? at->get<std::string>() : dump_json(*at));
 }
 
 std::vector<std::string> columns_of(const nlohmann::json& rows, const std::vector<std::string>& first) {

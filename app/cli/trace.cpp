@@ -9,6 +9,7 @@
 
 #include "app/cli/terminal.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -327,7 +328,7 @@ int show_trace(const http_client& node, const screen& s, const terminal& t, cons
   const auto tree = fetch(node, s, name->prefix + "/" + encoded(*collection) + "/" + name->number + "/trace");
   if (!tree) return 1;
   if (s.json)
-    s.out << tree->dump(2) << '\n';
+    s.out << dump_json(*tree, 2) << '\n';
   else
     s.out << (mermaid ? mermaid_diagram(*tree) : drawn_tree(*tree, t));
   return 0;

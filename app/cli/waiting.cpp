@@ -5,6 +5,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 
@@ -75,7 +76,7 @@ int show(const http_client& node, const screen& s, const listing& l, const std::
   const auto document = fetch(node, s, l.target + (context.empty() ? std::string() : "?context=" + encoded(context)));
   if (!document) return 1;
   if (s.json) {
-    s.out << document->dump(2) << '\n';
+    s.out << dump_json(*document, 2) << '\n';
     return 0;
   }
   const auto at = document->find(l.rows);

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/json_text.hpp"
+
 namespace crema::outbound {
 
 namespace {
@@ -130,7 +132,7 @@ std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
     const json scope = {{"scope", {{"name", "crema"}}}, {"spans", std::move(spans)}};
     resources.push_back({{"resource", {{"attributes", resource_attributes(r, of_system.system)}}}, {"scopeSpans", json::array({scope})}});
   }
-  return json{{"resourceSpans", std::move(resources)}}.dump(-1, ' ', false, json::error_handler_t::replace);
+  return dump_json(json{{"resourceSpans", std::move(resources)}});
 }
 
 namespace {

@@ -87,6 +87,10 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
 
 }  // namespace
 
+std::size_t detail::position_at(const record_type& row, std::size_t offset) {
+  return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
+}
+
 finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
                                   std::vector<std::size_t> group_by) {
   const auto at =

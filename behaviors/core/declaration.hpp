@@ -275,12 +275,11 @@ class system_declaration {
 class system_builder;
 
 namespace detail {
+std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports one that is not there
 template <record Row, class T, class Facts>
 requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
   const Row probe{};
-  const auto all = Row::fields();
-  const auto found = std::find_if(all.begin(), all.end(), [&](const auto& f) { return f.offset == offset_in(&probe, &(probe.*member)); });
-  return static_cast<std::size_t>(found - all.begin());  // check() reports one that is not there
+  return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
 }
 inline std::int64_t position_of_literal(const field_spec& f, std::string_view literal) {
   return std::find(f.literals.begin(), f.literals.end(), literal) - f.literals.begin();  // likewise
@@ -311,7 +310,7 @@ class resource_builder {
   template <class Member>
   Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
     finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}, false, false};
-    for (const auto literal : literals) f.among.push_back(detail::position_of_literal(Row::fields().at(f.fields.front()), literal));
+    for (const auto literal : literals) f.among.push_back(detail::position_of_literal(type_of<Row>().fields.at(f.fields.front()), literal));
     return add(std::move(f));
   }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.

@@ -24,12 +24,11 @@ namespace crema {
 
 namespace detail {
 
-inline void append(field_list& all, field_list of_part, std::size_t offset) {
-  for (auto& f : of_part) {
-    f.offset += offset;
-    all.push_back(std::move(f));
-  }
-}
+struct placed_part {
+  field_list (*fields)();
+  std::size_t offset;
+};
+field_list fields_of(std::initializer_list<placed_part> parts);
 
 template <class Part, class From, class... More>
 const Part& last_with(const From& from, const More&... more) {
@@ -73,10 +72,8 @@ struct facts : Part... {
   static constexpr bool any_in = (detail::has_part<Part, From>() || ...);
 
   static field_list fields() {
-    field_list all;
     [[maybe_unused]] const facts whole{};
-    (detail::append(all, Part::fields(), detail::offset_in(&whole, static_cast<const Part*>(&whole))), ...);
-    return all;
+    return detail::fields_of({{&Part::fields, detail::offset_in(&whole, static_cast<const Part*>(&whole))}...});
   }
 };
 

@@ -90,55 +90,55 @@ struct field_spec {
   /// The scalar's alternative matches `kind`; monostate only if nullable.
   void set(void* object, const scalar& value) const { write(static_cast<std::byte*>(object) + offset, value); }
 
-  field_spec at_least(std::int64_t v) && {
+  field_spec&& at_least(std::int64_t v) && {
     min = v;
     return std::move(*this);
   }
-  field_spec at_most(std::int64_t v) && {
+  field_spec&& at_most(std::int64_t v) && {
     max = v;
     return std::move(*this);
   }
-  field_spec length(std::size_t shortest, std::size_t longest) && {
+  field_spec&& length(std::size_t shortest, std::size_t longest) && {
     min_length = shortest;
     max_length = longest;
     return std::move(*this);
   }
-  field_spec must() && {
+  field_spec&& must() && {
     required = true;
     return std::move(*this);
   }
-  field_spec hide() && {
+  field_spec&& hide() && {
     hidden = true;
     return std::move(*this);
   }
-  field_spec is_personal() && {
+  field_spec&& is_personal() && {
     personal = true;
     return std::move(*this);
   }
-  field_spec is_a(text_format f) && {
+  field_spec&& is_a(text_format f) && {
     format = f;
     return std::move(*this);
   }
-  field_spec may_be_left_out() && {
+  field_spec&& may_be_left_out() && {
     omittable = true;
     return std::move(*this);
   }
   /// For what must not get in as it was sent: a card number is cut to what may be seen before anything else has it.
-  field_spec kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
+  field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
     keep = f;
     keep_rule = rule;
     keep_form = form;
     return std::move(*this);
   }
-  field_spec alias(std::string_view other) && {
+  field_spec&& alias(std::string_view other) && {
     aliases.push_back(other);
     return std::move(*this);
   }
-  field_spec such_as(std::string_view json_text) && {
+  field_spec&& such_as(std::string_view json_text) && {
     example = json_text;
     return std::move(*this);
   }
-  field_spec means(std::string_view text) && {
+  field_spec&& means(std::string_view text) && {
     meaning = text;
     return std::move(*this);
   }

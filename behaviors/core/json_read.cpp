@@ -186,7 +186,7 @@ result<scalar> form_of(const field_spec& f, const json& j, std::string& scratch)
     return from_text(f, scratch);
   }
   if (!j.is_binary() && !j.is_number_float()) return misread(f);
-  scratch = j.is_binary() ? std::string(number_text(j)) : j.dump();  // a float: of a document that a program made
+  scratch = j.is_binary() ? std::string(number_text(j)) : dump_json(j);  // a float: of a document that a program made
   if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, scratch);
   std::int64_t whole = 0;
   if (f.kind != field_kind::text || parse_whole(scratch, whole) != numeral::ok) return misread(f);

@@ -100,4 +100,10 @@ std::string_view number_text(const json& j) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+json json_or_discarded(std::string_view text) { return json::parse(text.begin(), text.end(), nullptr, false); }
+json json_or_throw(std::string_view text) { return json::parse(text.begin(), text.end()); }
+
+std::string dump_json(const json& document, int indent) { return document.dump(indent, ' ', false, json::error_handler_t::replace); }
+std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
+
 }  // namespace crema

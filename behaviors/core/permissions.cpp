@@ -3,6 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "behaviors/core/json_text.hpp"
+
 namespace crema {
 
 namespace {
@@ -26,10 +28,10 @@ std::vector<grant_declaration> read_grants(const json& from, const resource_decl
       if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
     grant_declaration grant{g["role"], {}, {}};
     if (!g.contains("may") || !g["may"].is_array()) throw wrong("what '" + grant.role + "' may is no list");
-    for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : what.dump());
+    for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
     if (const auto own = g.find("own"); own != g.end()) {
       const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
-      if (field == nullptr) throw wrong("there is no field " + own->dump());
+      if (field == nullptr) throw wrong("there is no field " + dump_json(*own));
       grant.own = static_cast<std::size_t>(field - r.row->fields.data());
     }
     grants.push_back(std::move(grant));
@@ -53,7 +55,7 @@ json permissions_of(const system_declaration& system) {
 }
 
 void set_permissions(system_declaration& system, const std::string& text) {
-  auto wanted = json::parse(text, nullptr, false);
+  auto wanted = json_or_discarded(text);
   if (!wanted.is_object()) throw std::invalid_argument("it is no JSON object of collections");
   for_each_resource(system, [&](resource_declaration& r) {
     const auto found = wanted.find(r.collection);

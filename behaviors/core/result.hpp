@@ -3,10 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 namespace crema {
 
@@ -52,20 +52,22 @@ struct rejection {
 template <class T>
 class [[nodiscard]] result {
  public:
-  result(T v) : state_(std::in_place_index<0>, std::move(v)) {}          // NOLINT(google-explicit-constructor): reads as a return value
-  result(rejection r) : state_(std::in_place_index<1>, std::move(r)) {}  // NOLINT(google-explicit-constructor)
+  result(T v) : value_(std::in_place, std::move(v)) {}  // NOLINT(google-explicit-constructor): reads as a return value
+  result(rejection r) : why_(std::move(r)) {}           // NOLINT(google-explicit-constructor)
 
-  bool ok() const noexcept { return state_.index() == 0; }
+  bool ok() const noexcept { return value_.has_value(); }
   explicit operator bool() const noexcept { return ok(); }
-  T& operator*() { return std::get<0>(state_); }
-  const T& operator*() const { return std::get<0>(state_); }
-  T* operator->() { return &std::get<0>(state_); }
-  const T* operator->() const { return &std::get<0>(state_); }
-  rejection& why() { return std::get<1>(state_); }
-  const rejection& why() const { return std::get<1>(state_); }
+  T& operator*() { return value_.value(); }
+  const T& operator*() const { return value_.value(); }
+  T* operator->() { return &value_.value(); }
+  const T* operator->() const { return &value_.value(); }
+  rejection& why() { return why_.value(); }
+  const rejection& why() const { return why_.value(); }
 
  private:
-  std::variant<T, rejection> state_;
+  // One of the two. A variant takes several times as long to compile.
+  std::optional<T> value_;
+  std::optional<rejection> why_;
 };
 
 }  // namespace crema

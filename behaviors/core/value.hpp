@@ -21,33 +21,42 @@ concept record = requires {
   { T::fields() } -> std::same_as<std::vector<field_spec>>;
 };
 
-struct record_type {
+/// All that is compiled for each type. A shared pointer of its own would be a hundred functions more.
+struct record_traits {
   std::string_view name;
   std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
-  std::vector<field_spec> fields;
-
-  std::shared_ptr<const void> defaults;  ///< what make() gives
-  std::shared_ptr<void> (*make)() = nullptr;
-  std::shared_ptr<void> (*copy)(const void*) = nullptr;
+  field_list (*list_fields)() = nullptr;
+  void* (*create)(const void* original) = nullptr;  ///< null: with each field at its default
+  void (*destroy)(void*) = nullptr;
   void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
+};
 
+struct record_type : record_traits {
+  record_type() = default;
+  explicit record_type(const record_traits& traits);
+
+  std::vector<field_spec> fields;
+  std::shared_ptr<const void> defaults;  ///< what make() gives
+
+  std::shared_ptr<void> make() const { return copy(nullptr); }
+  std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
+  /// `object` is of this type, and comes from `new`.
+  std::shared_ptr<void> own(void* object) const;
   const field_spec* find(std::string_view field_name) const noexcept;
 };
 
 template <record T>
 const record_type& type_of() {
-  static const record_type type = [] {
-    record_type t;
-    t.name = T::type_name;
+  static constexpr auto traits = [] {
+    record_traits t{T::type_name, 1, &T::fields};
     if constexpr (requires { T::version; }) t.version = T::version;
-    t.fields = T::fields();
-    t.make = [] { return std::static_pointer_cast<void>(std::make_shared<T>()); };
-    t.defaults = t.make();
-    t.copy = [](const void* p) { return std::static_pointer_cast<void>(std::make_shared<T>(*static_cast<const T*>(p))); };
+    t.create = [](const void* p) -> void* { return p != nullptr ? new T(*static_cast<const T*>(p)) : new T(); };
+    t.destroy = [](void* p) { delete static_cast<T*>(p); };
     if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
       t.upcast = [](std::uint16_t from, void* p) { T::upcast(from, *static_cast<T*>(p)); };
     return t;
   }();
+  static const record_type type(traits);
   return type;
 }
 
@@ -58,7 +67,8 @@ class value {
 
   template <record T>
   static value of(T object) {
-    return value(type_of<T>(), std::make_shared<const T>(std::move(object)));
+    const auto& type = type_of<T>();
+    return {type, type.own(new T(std::move(object)))};
   }
 
   /// With each field at its default. It lives as long as its type, so no thread counts references to it.

@@ -8,6 +8,7 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/codec.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::cluster {
 
@@ -22,7 +23,7 @@ rejection bad(std::string field, const std::string& fix) {
   return rejection::invalid(std::move(field), std::move(detail));
 }
 
-bool has(const std::vector<std::string>& nodes, const std::string& name) {
+bool lists(const std::vector<std::string>& nodes, const std::string& name) {
   return std::find(nodes.begin(), nodes.end(), name) != nodes.end();
 }
 
@@ -60,7 +61,7 @@ bool node_faults::is_between_nodes(const json& fields) const {
   const auto link = ends_of_link(target);
   if (!link) return false;
   const auto nodes = parts_.nodes();
-  return has(nodes, link->first) || has(nodes, link->second);
+  return lists(nodes, link->first) || lists(nodes, link->second);
 }
 
 result<node_faults::fault> node_faults::understand(const json& fields) const {
@@ -73,7 +74,7 @@ result<node_faults::fault> node_faults::understand(const json& fields) const {
   if (const auto link = ends_of_link(a.target)) std::tie(f.from, f.to) = *link;
   if (a.target.starts_with("node/")) f.to = a.target.substr(5);
   for (const auto& name : {f.from, f.to})
-    if (!name.empty() && !has(nodes, name)) return bad("target", "names '" + name + "', which is no node of this cluster.");
+    if (!name.empty() && !lists(nodes, name)) return bad("target", "names '" + name + "', which is no node of this cluster.");
   if (is_of_link(a.kind) && f.from.empty())
     return bad("target", "must be a link between two nodes (n1->n2) where kind is cut, drop or delay.");
   if (a.kind == node_fault_kind::pause && (f.to.empty() || !f.from.empty()))
@@ -102,13 +103,13 @@ result<json> node_faults::add(const json& fields) {
 }
 
 void node_faults::tell_all(const json& message) const {
-  const auto text = message.dump();
+  const auto text = dump_json(message);
   for (const auto& node : parts_.nodes())
     if (node != parts_.node) parts_.send(node, text);
 }
 
 void node_faults::receive(const std::string& message) {
-  auto fields = json::parse(message, nullptr, false);
+  auto fields = json_or_discarded(message);
   const auto id = fields.is_object() ? fields.value("id", json(0)) : json();
   if (!id.is_number_unsigned()) throw decode_error("a fault has no id");
   if (!parts_.enabled) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 
@@ -45,7 +46,7 @@ void issuer_client::find_endpoint(const char* name, const taker<std::string>& do
   const auto url = std::string(base) + "/.well-known/openid-configuration";
   link_({url}, [self = shared_from_this(), name, url, done](const issuer_answer& a) {
     if (!a.trouble.empty()) return done(no_answer(url, a.trouble));
-    const auto said = json::parse(a.body, nullptr, false);
+    const auto said = json_or_discarded(a.body);
     if (a.status != 200 || !said.is_object()) return done(no_answer(url, "status " + std::to_string(a.status) + ", or no JSON"));
     if (identity::text_at(said, "issuer") != self->url_) return done(no_answer(url, "it is of another issuer than security.issuer"));
     auto endpoint = identity::text_at(said, name);
@@ -85,7 +86,7 @@ void issuer_client::redeem(const std::string& code, const identity::sign_in_atte
     const auto url = r.url;
     self->link_(std::move(r), [url, done](const issuer_answer& a) {
       if (!a.trouble.empty() || a.status >= 500) return done(no_answer(url, a.trouble.empty() ? std::to_string(a.status) : a.trouble));
-      const auto said = json::parse(a.body, nullptr, false);
+      const auto said = json_or_discarded(a.body);
       if (a.status != 200 || !said.is_object()) {
         const auto why = said.is_object() ? identity::text_at(said, "error") : std::string();
         telemetry::log(telemetry::level::warn, "the issuer refused a code",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::http {
 
@@ -29,7 +30,7 @@ const context_declaration* unreadable_context(const identity::person& who, const
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text) {
   const auto claim = who.claims.find(std::string(field.name));
   if (claim == who.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;
-  text = claim->is_string() ? claim->get<std::string>() : claim->dump();
+  text = claim->is_string() ? claim->get<std::string>() : dump_json(*claim);
   const auto value = from_text(field, text);
   return value ? std::optional(*value) : std::nullopt;
 }

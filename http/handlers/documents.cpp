@@ -1,6 +1,7 @@
 // What describes the system: links, schemas, the OpenAPI document, problems; and the pages for browsers.
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/json_text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/paths.hpp"
 #include "http/message/forwarded.hpp"
@@ -47,7 +48,7 @@ action answer_openapi(const site& s, const call_ptr& c) {
   const auto times = described_times(c->target);
   if (!times) return render(unknown_times(), c->r);
   return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r)), times = *times] {
-    const auto make = [&] { return openapi_document(fixed_paths(), s.door.system(), s.settings, ahead + s.prefix, times).dump(); };
+    const auto make = [&] { return dump_json(openapi_document(fixed_paths(), s.door.system(), s.settings, ahead + s.prefix, times)); };
     if (!ahead.empty() || times != time_form::basic) return json_response(200, make());
     std::call_once(s.openapi_is_made, [&] { s.openapi = make(); });
     return json_response(200, s.openapi);

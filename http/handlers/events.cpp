@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"
 #include "http/handlers/permissions.hpp"
@@ -150,7 +151,7 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (is_answered_elsewhere(door, c->r)) return ask_leader(door, c->r, s.base(c->r));
   return background_plan{[&s, c, &entry, id] {
     const auto tree = s.door.causal_tree(entry.ref.index, id);
-    return tree.is_null() ? render(no_such_resource(), c->r) : json_response(200, tree.dump());
+    return tree.is_null() ? render(no_such_resource(), c->r) : json_response(200, dump_json(tree));
   }};
 }
 

@@ -145,7 +145,7 @@ action answer_groups(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return json_response(200, "[]");
   return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s)](const feed_answer_ptr& answer) {
     feed::report_groups(of, system, [answer](const result<json>& all) {
-      all ? answer->give(json_response(200, text_of(*all))) : answer->refuse(all.why());
+      all ? answer->give(json_response(200, dump_json(*all))) : answer->refuse(all.why());
     });
   });
 }
@@ -167,7 +167,7 @@ action answer_kafka(const site& s, const call_ptr& /*c*/) {
     for (const auto& t : s.topics->topics().all())
       if (t.system == system) told["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
   }
-  return json_response(200, text_of(told));
+  return json_response(200, dump_json(told));
 }
 
 }  // namespace crema::http

@@ -43,8 +43,6 @@ action begin_at_issuer(const site& s, const call_ptr& c);
 action end_at_issuer(const site& s, const call_ptr& c);
 
 // operations.cpp
-/// Of a document that may quote a file name or a driver, whose bytes must not break an answer.
-std::string text_of(const nlohmann::json& document);
 action answer_health(const site& s, const call_ptr& c);
 action answer_info(const site& s, const call_ptr& c);
 action answer_metrics(const site& s, const call_ptr& c);

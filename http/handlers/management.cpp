@@ -1,6 +1,7 @@
 // What operators do: contexts, nodes, dead letters, backups, faults.
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/json_text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/resources/commands.hpp"
 
@@ -33,8 +34,8 @@ response add_fault(const site& s, const request& r) {
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
   const auto added = s.door.add_fault(std::get<json>(parsed));
   if (!added) return render(added.why(), r);
-  auto answer = json_response(201, text_of(*added));
-  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + added->at("id").dump()));
+  auto answer = json_response(201, dump_json(*added));
+  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + dump_json(added->at("id"))));
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ action switch_context(const site& s, const call_ptr& c) {
   if (s.door.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
   return operate([&s, name, running](auto done) { s.door.switch_context(name, running, std::move(done)); },
                  [name, running] {
-                   return json_response(200, json{{"name", name}, {"state", running ? "running" : "stopped"}}.dump());
+                   return json_response(200, dump_json(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
                  });
 }
 
@@ -62,7 +63,7 @@ action resolve_dead_letter(const site& s, const call_ptr& c) {
   if (!id) return not_found(c->r, "There is no such dead letter.");
   return operate([&s, id = *id, replay](auto done) { s.door.resolve_dead_letter(id, replay, std::move(done)); },
                  [id = *id, replay] {
-                   return replay ? json_response(200, json{{"id", id}, {"replayed", true}}.dump()) : nothing_to_say();
+                   return replay ? json_response(200, dump_json(json{{"id", id}, {"replayed", true}})) : nothing_to_say();
                  });
 }
 
@@ -79,14 +80,14 @@ action start_backup(const site& s, const call_ptr& c) {
   const backup_request wanted{directory->get<std::string>(), incremental.get<bool>()};
   return operate([&s, wanted](auto done) { s.door.backup(wanted, std::move(done)); },
                  [wanted] {
-                   return json_response(200, text_of({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
+                   return json_response(200, dump_json({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
                  });
 }
 
 action answer_faults(const site& s, const call_ptr& c) {
   if (c->r.verb == method::post) return add_fault(s, c->r);
-  if (c->r.verb == method::remove) return json_response(200, json{{"removed", s.door.remove_faults({})}}.dump());
-  return json_response(200, text_of(s.door.inspect("faults")));
+  if (c->r.verb == method::remove) return json_response(200, dump_json(json{{"removed", s.door.remove_faults({})}}));
+  return json_response(200, dump_json(s.door.inspect("faults")));
 }
 
 action answer_fault(const site& s, const call_ptr& c) {
@@ -94,7 +95,7 @@ action answer_fault(const site& s, const call_ptr& c) {
   if (id && c->r.verb == method::remove && s.door.remove_faults(id) > 0) return nothing_to_say();
   if (id && c->r.verb != method::remove)
     for (const auto& f : s.door.inspect("faults"))
-      if (f.at("id") == *id) return json_response(200, text_of(f));
+      if (f.at("id") == *id) return json_response(200, dump_json(f));
   return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
 }
 

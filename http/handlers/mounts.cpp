@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "behaviors/core/json_text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"
 #include "http/handlers/paths.hpp"
@@ -105,7 +106,7 @@ response mounts::answer_above(const request& r, std::span<const std::string> pat
     if (auto there = first.routes.lead_to_pages(r)) return std::move(*there);
     json links = json::object();
     for (const auto& m : all_) links[m.routes.prefix().substr(1)]["href"] = base_url(r, {}) + m.routes.prefix();
-    return {200, rows_media(r.accept), json{{"_links", links}}.dump(), {}, false};
+    return {200, rows_media(r.accept), dump_json(json{{"_links", links}}), {}, false};
   }
   if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
   if (path[1] == "health") return answer_health(path.size() > 2 ? path[2] : std::string_view());
@@ -123,7 +124,7 @@ response mounts::answer_health(std::string_view which) const {
   }
   if (which.empty()) document["groups"] = {"liveness", "readiness"};
   document["status"] = all_up ? "UP" : "DOWN";
-  return json_response(all_up ? 200 : 503, document.dump());
+  return json_response(all_up ? 200 : 503, dump_json(document));
 }
 
 }  // namespace crema::http

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/permissions.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"
@@ -50,12 +51,10 @@ json series_of(const history::shown& h) {
 action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (front_door::*waiting)(std::optional<std::uint16_t>) const) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, waiting, context] { return json_response(200, text_of((s.door.*waiting)(context))); }};
+  return background_plan{[&s, waiting, context] { return json_response(200, dump_json((s.door.*waiting)(context))); }};
 }
 
 }  // namespace
-
-std::string text_of(const json& document) { return document.dump(-1, ' ', false, json::error_handler_t::replace); }
 
 action answer_health(const site& s, const call_ptr& c) {
   const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
@@ -67,7 +66,7 @@ action answer_health(const site& s, const call_ptr& c) {
     document = {{"groups", {"liveness", "readiness"}}, {"components", components}};
   }
   document["status"] = up_or_down(up);
-  return json_response(up ? 200 : 503, text_of(document));
+  return json_response(up ? 200 : 503, dump_json(document));
 }
 
 action answer_info(const site& s, const call_ptr&) {
@@ -80,7 +79,7 @@ action answer_info(const site& s, const call_ptr&) {
   }
   const json document = {
       {"name", "crema"}, {"version", CREMA_VERSION}, {"system", system.name}, {"contexts", contexts}, {"collections", collections}};
-  return json_response(200, text_of(document));
+  return json_response(200, dump_json(document));
 }
 
 action answer_metrics(const site& s, const call_ptr&) { return response{200, content::metrics, s.door.metrics(), {}, false}; }
@@ -88,15 +87,15 @@ action answer_metrics(const site& s, const call_ptr&) { return response{200, con
 action answer_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
 
 action answer_permissions(const site& s, const call_ptr&) {
-  return json_response(200, json{{"asked", s.people.asks()}, {"collections", permissions_of(s.door.system())}}.dump());
+  return json_response(200, dump_json(json{{"asked", s.people.asks()}, {"collections", permissions_of(s.door.system())}}));
 }
 
-action inspect(const site& s, const call_ptr& c) { return json_response(200, text_of(s.door.inspect((*c)[1]))); }
+action inspect(const site& s, const call_ptr& c) { return json_response(200, dump_json(s.door.inspect((*c)[1]))); }
 
 action answer_cluster(const site& s, const call_ptr& c) {
   const auto document = s.door.inspect("cluster");
   return document.is_null() ? not_found(c->r, "This node stands alone; cluster.node makes it one of several.")
-                            : json_response(200, text_of(document));
+                            : json_response(200, dump_json(document));
 }
 
 action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::holds); }
@@ -118,7 +117,7 @@ action answer_figures(const site& s, const call_ptr& c) {
   return background_plan{[kept = s.figures, n = *last] {
     const auto h = kept->last(n);
     const json document = {{"stepSeconds", history::step.count()}, {"to", utc_text(h.to)}, {"series", series_of(h)}};
-    return json_response(200, document.dump());
+    return json_response(200, dump_json(document));
   }};
 }
 

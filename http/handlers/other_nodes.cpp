@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/router.hpp"
 
@@ -76,10 +77,10 @@ response add_up(const std::vector<std::optional<result<node_answer>>>& answers, 
   }
   for (const auto& a : answers) {
     if ((*a)->status == 204) return as_it_came(**a);
-    const auto document = json::parse((*a)->body, nullptr, false);
+    const auto document = json_or_discarded((*a)->body);
     all.is_null() ? void(all = document) : merge(all, document);
   }
-  return json_response(200, text_of(all));
+  return json_response(200, dump_json(all));
 }
 
 json spans_in(const json& document) {
@@ -90,7 +91,7 @@ json spans_in(const json& document) {
 }  // namespace
 
 response show_spans(const json& found, const request& r) {
-  return found.empty() ? not_found(r, "There is no such trace in the ring of recent ones.") : json_response(200, text_of(found));
+  return found.empty() ? not_found(r, "There is no such trace in the ring of recent ones.") : json_response(200, dump_json(found));
 }
 
 operation_plan ask_leader(front_door& door, const request& r, std::string base) {
@@ -134,7 +135,7 @@ operation_plan ask_all_for_spans(front_door& door, const request& r, std::string
     door.others()->ask_all(asked, [done = std::move(done), own = std::move(own), trace_id](const std::vector<node_answer>& answers) {
       auto all = own;
       for (const auto& a : answers)
-        for (const auto& s : spans_in(json::parse(a.body, nullptr, false))) all.push_back(s);
+        for (const auto& s : spans_in(json_or_discarded(a.body))) all.push_back(s);
       const bool newest_first = trace_id.empty();
       std::stable_sort(all.begin(), all.end(), [newest_first](const json& a, const json& b) {
         const auto &x = a.at("startUs"), &y = b.at("startUs");

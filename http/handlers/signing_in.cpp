@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/access/page_origin.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/handlers/handlers.hpp"
@@ -65,7 +66,7 @@ response describe_session(const site& s, const identity::person* who) {
   } else if (s.people.asks()) {
     said.update({{"signedIn", false}, {"issuer", s.people.issuer() != nullptr}});
   }
-  return json_response(200, said.dump(-1, ' ', false, json::error_handler_t::replace));
+  return json_response(200, dump_json(said));
 }
 
 response sign_in(const site& s, const request& r) {

@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "behaviors/core/json_text.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {
@@ -66,7 +67,7 @@ bool audit_log::note(const audit_entry& e) {
   json line{{"atMs", e.at_ms},    {"who", e.who},       {"from", e.from},        {"method", e.method},
             {"target", e.target}, {"status", e.status}, {"traceId", e.trace_id}, {"previous", previous_}};
   if (omitted_ > 0) line["refusalsOmitted"] = omitted_;
-  auto text = line.dump(-1, ' ', true, json::error_handler_t::replace);
+  auto text = dump_ascii_json(line);
   auto digest = digest_of(text);
   text += '\n';
   if (::write(file_, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
@@ -86,7 +87,7 @@ audit_report verify_audit_log(const std::filesystem::path& file, const std::stri
   report.last = before_the_first;
   for (std::string line; std::getline(in, line) && !in.eof();) {
     ++report.lines;
-    const auto said = json::parse(line, nullptr, false);
+    const auto said = json_or_discarded(line);
     if (report.wrong_line == 0 && !(said.is_object() && said.value("previous", json()) == report.last)) report.wrong_line = report.lines;
     report.last = digest_of(line);
     report.found = report.found || report.last == noted;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "behaviors/core/json_text.hpp"
+
 namespace crema::identity {
 
 namespace {
@@ -49,7 +51,7 @@ std::string lasting_name_of(const person& who) {
   if (!who.subject.empty()) return who.subject;
   auto said = who.claims;
   for (const auto* const of_the_token : {"exp", "iat", "nbf", "jti"}) said.erase(of_the_token);
-  return said.dump(-1, ' ', true, json::error_handler_t::replace);
+  return dump_ascii_json(said);
 }
 
 std::optional<std::int64_t> time_at(const json& claims, const char* name) {

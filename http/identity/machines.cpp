@@ -8,6 +8,7 @@
 #include <limits>
 #include <stdexcept>
 
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
@@ -24,7 +25,7 @@ constexpr std::string_view key_begin = "crema_", digest_begin = "sha256:";
 json read_entries(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) throw std::invalid_argument(file.string() + " cannot be read");
-  auto all = json::parse(std::istreambuf_iterator<char>(in), {}, nullptr, false);
+  auto all = json_or_discarded(std::string(std::istreambuf_iterator<char>(in), {}));
   if (!all.is_object() || !all.contains("machines") || !all["machines"].is_array())
     throw std::invalid_argument(file.string() + " is no list of machines: {\"machines\": […]} is expected; crema key makes one");
   return std::move(all["machines"]);
@@ -90,7 +91,7 @@ std::string add_machine(const std::filesystem::path& file, const machine& m) {
       if (!other.is_object() || text_at(other, "sub") != m.name) all.push_back(std::move(other));
   all.push_back(std::move(entry));
   (void)machines_in(all, file);  // what a node would refuse is not written
-  storage::replace_file(file, json{{"machines", std::move(all)}}.dump(2) + "\n");
+  storage::replace_file(file, dump_json(json{{"machines", std::move(all)}}, 2) + "\n");
   return key;
 }
 

@@ -10,6 +10,7 @@
 #include <stdexcept>
 
 #include "base/process/freed.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 
@@ -99,7 +100,7 @@ jwk_ptr public_key(const json& key) {
     known[number] = text_at(key, number);
     if (text_at(key, number).empty() || !is_base64url(text_at(key, number))) return nullptr;
   }
-  const auto text = known.dump();
+  const auto text = dump_json(known);
   cjose_err ignored{};
   return jwk_ptr(cjose_jwk_import(text.data(), text.size(), &ignored));
 }
@@ -129,7 +130,7 @@ void token_judge::reload() {
 }
 
 std::vector<token_judge::key> token_judge::keys_in(const std::string& text) {
-  const auto set = json::parse(text, nullptr, false);
+  const auto set = json_or_discarded(text);
   keys found;
   if (!set.is_object() || !set.contains("keys") || !set["keys"].is_array()) return found;
   for (const auto& one : set["keys"]) {
@@ -202,7 +203,7 @@ std::string token_judge::why_not_now(const person& p, std::int64_t now_s) const 
 
 verdict token_judge::check(const std::string& token, const keys& known, const std::string& audience) const {
   const auto parts = parts_of(token);
-  const auto header = parts ? json::parse(decoded(parts->header).value_or(""), nullptr, false) : json();
+  const auto header = parts ? json_or_discarded(decoded(parts->header).value_or("")) : json();
   if (!header.is_object()) return {nullptr, "It is not a signed token (JWT)."};
   if (header.contains("crit")) return {nullptr, "The token has conditions (crit) that are not known here."};
   const auto algorithm = text_at(header, "alg"), id = text_at(header, "kid");
@@ -214,7 +215,7 @@ verdict token_judge::check(const std::string& token, const keys& known, const st
   };
   if (std::none_of(known.begin(), known.end(), fits)) return {nullptr, "The token is not signed by a key that is known here."};
 
-  auto claims = json::parse(decoded(parts->claims).value_or(""), nullptr, false);
+  auto claims = json_or_discarded(decoded(parts->claims).value_or(""));
   if (!claims.is_object()) return {nullptr, "The token says nothing."};
   if (text_at(claims, "iss") != settings_.issuer) return {nullptr, "The token is of another issuer."};
   if (!is_for(claims, audience)) return {nullptr, "The token is for another audience."};

@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "base/process/freed.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "http/identity/settings.hpp"
 #include "storage/directory/durable_file.hpp"
 
@@ -45,8 +46,8 @@ jwk_ptr make_key(const fs::path& directory, const fs::path& file) {
   cjose_jwk_set_kid(key.get(), key_id, std::char_traits<char>::length(key_id), &why);
   storage::make_private_directories(directory);
   storage::replace_file(file, text_of(key.get(), true));
-  const nlohmann::json set = {{"keys", {nlohmann::json::parse(text_of(key.get(), false))}}};
-  storage::replace_file(directory / "tokens.json", set.dump());
+  const nlohmann::json set = {{"keys", {json_or_throw(text_of(key.get(), false))}}};
+  storage::replace_file(directory / "tokens.json", dump_json(set));
   return key;
 }
 
@@ -77,7 +78,7 @@ std::string make_trial_token(const fs::path& directory, const trial_claims& says
   const header_ptr header(require(cjose_header_new(&why), why, "make a token"));
   cjose_header_set(header.get(), CJOSE_HDR_ALG, CJOSE_HDR_ALG_ES256, &why);
   cjose_header_set(header.get(), CJOSE_HDR_KID, key_id, &why);
-  const auto said = to_json(says).dump();
+  const auto said = dump_json(to_json(says));
   const jws_ptr token(require(
       cjose_jws_sign(key.get(), header.get(), reinterpret_cast<const std::uint8_t*>(said.data()), said.size(), &why), why, "sign a token"));
   const char* text = nullptr;

@@ -3,6 +3,7 @@
 #include <cctype>
 #include <map>
 
+#include "behaviors/core/json_text.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/message/problem.hpp"
 
@@ -75,10 +76,10 @@ json parameters(const server_settings& settings) {
        parameter(
            "query", "size", false,
            {{"type", "integer"}, {"format", "int64"}, {"minimum", 1}, {"maximum", INT64_MAX}, {"default", settings.page_size_default}},
-           "How many resources a page has; more than " + page_max.dump() + " are " + page_max.dump() + ".")},
+           "How many resources a page has; more than " + dump_json(page_max) + " are " + dump_json(page_max) + ".")},
       {"finderSize", parameter("query", "size", false,
                                {{"type", "integer"}, {"format", "int64"}, {"minimum", 1}, {"maximum", INT64_MAX}, {"default", page_max}},
-                               "How many resources a page has; more than " + page_max.dump() + " are " + page_max.dump() + ".")},
+                               "How many resources a page has; more than " + dump_json(page_max) + " are " + dump_json(page_max) + ".")},
       {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
       {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
       {"ifChanged", parameter("header", "If-None-Match", false, {{"type", "string"}, {"examples", json::array({"\"1-0\""})}},

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 
 namespace crema::http {
 
@@ -100,7 +101,7 @@ json property_of(const record_type& type, const field_spec& f, time_form times) 
     property["format"] = "date-time";
     property["examples"] = json::array({"2021-02-25T04:28:24.716Z"});
   }
-  if (!f.example.empty()) property["examples"] = json::array({json::parse(f.example)});
+  if (!f.example.empty()) property["examples"] = json::array({json_or_throw(f.example)});
   return property;
 }
 
@@ -168,7 +169,7 @@ void allow_additions(json& schema) {
 std::string profile_of(const resource_declaration& r, time_form times) {
   auto schema = row_schema(r, times);
   allow_additions(schema);
-  return schema.dump();
+  return dump_json(schema);
 }
 
 json body_schema(const resource_declaration& r, const verb_declaration& v, time_form times) {
@@ -220,7 +221,7 @@ json example_body(const verb_declaration& v) {
   json body = json::object();
   for (const auto& f : v.command->fields) {
     if (f.hidden) continue;
-    if (!f.example.empty()) body[std::string(f.name)] = json::parse(f.example);
+    if (!f.example.empty()) body[std::string(f.name)] = json_or_throw(f.example);
     if (f.example.empty() && f.required) return nullptr;
   }
   if (!v.status.empty()) body["status"] = v.status;

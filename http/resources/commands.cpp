@@ -89,7 +89,7 @@ std::string what_is_asked(const command_request& command, const json& body) {
     names.push_back(f.name);
     for (const auto name : names)
       if (const auto at = body.find(name); at != body.end())
-        wire::put_bytes(asked, at->is_string() ? at->get_ref<const std::string&>() : at->dump());
+        wire::put_bytes(asked, at->is_string() ? at->get_ref<const std::string&>() : dump_json(*at));
   }
   return asked;
 }

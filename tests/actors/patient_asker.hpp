@@ -1,11 +1,11 @@
 // Stands for account 1: asks a ledger to book, and keeps the ticket for as long as the test likes. The step is on disk, and pending.
 #pragma once
 
-#include <caf/event_based_actor.hpp>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "actors/runtime/base_actor.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -14,9 +14,7 @@ namespace crema::testing {
 class patient_asker {
  public:
   patient_asker(stepped_node& n, const std::string& name) : replies_(std::make_shared<std::vector<actors::ask_reply_ptr>>()) {
-    const auto self = n.node().inside().actors->spawn([all = replies_](caf::event_based_actor*) -> caf::behavior {
-      return {[all](const actors::ask_reply_ptr& r) { all->push_back(r); }};
-    });
+    const auto self = n.node().inside().actors->spawn<keeper>(replies_);
     auto d = std::make_shared<actors::delivery>();
     d->shared = &n.shared();
     d->kind = actors::delivery_kind::ask;
@@ -35,6 +33,14 @@ class patient_asker {
   void give_up() { replies_->clear(); }
 
  private:
+  struct keeper final : actors::base_actor {
+    keeper(caf::actor_config& config, std::shared_ptr<std::vector<actors::ask_reply_ptr>> into)
+        : base_actor(config), all(std::move(into)) {}
+    caf::behavior make_behavior() override {
+      return handle([this](const actors::ask_reply_ptr& r) { all->push_back(r); });
+    }
+    std::shared_ptr<std::vector<actors::ask_reply_ptr>> all;
+  };
   std::shared_ptr<std::vector<actors::ask_reply_ptr>> replies_;
 };
 

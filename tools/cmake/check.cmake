@@ -31,7 +31,7 @@ foreach(file ${check_files})
   set(stamp tidy/${name}.stamp)
   add_custom_command(
     OUTPUT ${CMAKE_BINARY_DIR}/${stamp}
-    COMMAND ${CLANG_TIDY} -quiet --extra-arg=-Wno-unknown-warning-option -p ${CMAKE_BINARY_DIR} ${file}
+    COMMAND ${CLANG_TIDY} -quiet --extra-arg=-Wno-unknown-warning-option -p ${CMAKE_BINARY_DIR}/tidy ${file}
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} -I${CMAKE_SOURCE_DIR} -MM -MT ${stamp} -MF ${stamp}.d ${file}
     COMMAND ${CMAKE_COMMAND} -E touch ${stamp}
     DEPENDS ${file} ${CMAKE_SOURCE_DIR}/.clang-tidy
@@ -40,5 +40,9 @@ foreach(file ${check_files})
   list(APPEND tidy_stamps ${CMAKE_BINARY_DIR}/${stamp})
 endforeach()
 add_custom_target(check_tidy DEPENDS ${tidy_stamps})
+# clang cannot read what g++ has precompiled.
+add_custom_target(tidy_database COMMAND sed -E "s/-Winvalid-pch.*cmake_pch.hxx[^ ]* -o /-o /" compile_commands.json > tidy/compile_commands.json
+                  BYPRODUCTS tidy/compile_commands.json VERBATIM)
+add_dependencies(check_tidy tidy_database)
 add_custom_target(check)
 add_dependencies(check check_format check_layering check_tidy check_glance)

@@ -48,6 +48,8 @@ list(TRANSFORM changed_files PREPEND ${CMAKE_SOURCE_DIR}/)
 add_library(crema_flags INTERFACE)
 target_include_directories(crema_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(crema_flags INTERFACE CREMA_VERSION="${PROJECT_VERSION}")
+# Parts of Asio that nobody uses.
+target_compile_definitions(crema_flags INTERFACE BOOST_ASIO_DISABLE_BOOST_DATE_TIME BOOST_ASIO_DISABLE_CO_AWAIT BOOST_ASIO_NO_DEPRECATED)
 target_compile_options(crema_flags INTERFACE -Wall -Wextra -Wpedantic -Wconversion)
 # A compiler that nobody has tried it with may warn of more. That must not stop who only wants to run it.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
@@ -58,6 +60,13 @@ if(NOT CREMA_UNITY)
 else()  # what stands in a neighbour's unnamed namespace is neither shadowed nor exported
   target_compile_options(crema_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wshadow=local -Wno-subobject-linkage>)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # These come and go with what the optimiser happens to inline, so none of them stops a build. The last is wrong about `substr(0, find(…))`.
+  target_compile_options(crema_flags INTERFACE -Wno-error=array-bounds -Wno-error=dangling-pointer -Wno-error=free-nonheap-object
+    -Wno-error=maybe-uninitialized -Wno-error=nonnull -Wno-error=restrict -Wno-error=stringop-overflow -Wno-stringop-overread)
+  # By itself it collects its garbage from 128 MiB on, several times for each unit.
+  target_compile_options(crema_flags INTERFACE --param=ggc-min-heapsize=786432)
+endif()
 # A record is given as one list of values, though its parts are structs of their own (behaviors/core/facts.hpp). g++ warns of that only on request.
 target_compile_options(crema_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-missing-braces>)
 target_link_libraries(crema_flags INTERFACE Threads::Threads)
@@ -66,13 +75,14 @@ if(MOLD)
   target_link_options(crema_flags INTERFACE -fuse-ld=mold)
 endif()
 # What turns many a memory fault into an end instead of a way in. Debian's gcc makes position-independent programs by itself.
-set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>)
+set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>)
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fstack-protector-strong;-fstack-clash-protection;-fcf-protection;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=3>")
 target_link_options(crema_flags INTERFACE -Wl,-z,relro,-z,now)
+# A release has -O1, and what -O2 does about small functions. Orders are as fast as with all of -O2, after two thirds of the build time.
+target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-findirect-inlining;-finline-small-functions;-fipa-sra>"
+  "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
 # All is bound at the start, so a call into a library needs no detour.
 target_compile_options(crema_flags INTERFACE -fno-plt)
-# It is made of debug information, too, which names the directory of the build: a package of the same sources would not be the same.
-target_link_options(crema_flags INTERFACE -Wl,--build-id=none)
 if(CREMA_SANITIZE)
   target_compile_options(crema_flags INTERFACE -fsanitize=${CREMA_SANITIZE} -fno-omit-frame-pointer)
   if(CREMA_SANITIZE MATCHES thread)  # Asio uses fences, which gcc's thread sanitizer warns that it does not follow
@@ -81,8 +91,23 @@ if(CREMA_SANITIZE)
   target_link_options(crema_flags INTERFACE -fsanitize=${CREMA_SANITIZE})
 endif()
 
-# Many files of a target are compiled as one: most of the time goes into headers. Names in unnamed namespaces must differ among them.
-function(crema_compile_together target files)
+# crema_precompile(target OPTIONS … HEADERS …): the standard library and JSON are read once, for all that is compiled with these options.
+function(crema_precompile target)
+  cmake_parse_arguments(arg "" "" "OPTIONS;HEADERS" ${ARGN})
+  file(CONFIGURE OUTPUT ${target}.cpp CONTENT "")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${target}.cpp)
+  target_link_libraries(${target} PRIVATE crema_flags nlohmann_json::nlohmann_json)
+  target_compile_options(${target} PRIVATE ${arg_OPTIONS})
+  target_precompile_headers(${target} PRIVATE <algorithm> <charconv> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional>
+    <future> <list> <map> <optional> <random> <set> <span> <sstream> <thread> <unordered_set> <variant> <nlohmann/json.hpp> ${arg_HEADERS})
+endfunction()
+crema_precompile(common_headers)
+
+# So many files of a target (0: all) are compiled as one: most of the time goes into headers. Names in unnamed namespaces must differ among them.
+function(crema_compile_together target files precompiled)
+  if(CREMA_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    target_precompile_headers(${target} REUSE_FROM ${precompiled})
+  endif()
   set_source_files_properties(${changed_files} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${CREMA_UNITY} UNITY_BUILD_BATCH_SIZE ${files})
 endfunction()
@@ -100,25 +125,47 @@ function(crema_sources result root folder pattern)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# crema_library(folder LINKS … PRIVATE_LINKS … SELDOM HOT …): every .cpp below the folder, as one static library; a/b is the target a_b.
-# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is compiled in half the time instead of to be fast.
-# HOT: these files are compiled to be fast, each by itself: in a large unit, the compiler soon stops inlining.
+# crema_unit(name folders… SELDOM): in a release, these folders are one library, so the templates that they share are compiled once.
+# Other builds keep them apart: a sanitizer builds only what it tests.
+# SELDOM: it runs at a start, or when somebody asks for it by hand, so it is hardly optimised.
+function(crema_unit name)
+  cmake_parse_arguments(arg SELDOM "" "" ${ARGN})
+  if(NOT CREMA_UNITY OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    return()
+  endif()
+  add_library(${name} STATIC)
+  crema_compile_together(${name} 0 common_headers)
+  if(arg_SELDOM)
+    target_compile_options(${name} PRIVATE -Og)
+  endif()
+  foreach(folder ${arg_UNPARSED_ARGUMENTS})
+    set_property(GLOBAL PROPERTY crema_unit_of_${folder} ${name})
+  endforeach()
+endfunction()
+
+# crema_library(folder LINKS … PRIVATE_LINKS … HOT …): every .cpp below the folder, as one library; a/b is the target a_b.
+# HOT: these files are compiled with -O3, each by itself: in a large unit, the compiler soon stops inlining.
 function(crema_library folder)
-  cmake_parse_arguments(arg "SELDOM" "" "LINKS;PRIVATE_LINKS;HOT" ${ARGN})
+  cmake_parse_arguments(arg "" "" "LINKS;PRIVATE_LINKS;HOT" ${ARGN})
   crema_sources(sources ${CMAKE_SOURCE_DIR} ${folder} *.cpp)
   set_property(GLOBAL APPEND PROPERTY crema_rooms ${folder})
   string(REPLACE / _ name ${folder})
-  add_library(${name} STATIC ${sources})
-  crema_compile_together(${name} 50)
-  if(arg_SELDOM)
-    target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+  get_property(unit GLOBAL PROPERTY crema_unit_of_${folder})
+  if(unit)
+    target_sources(${unit} PRIVATE ${sources})
+    target_link_libraries(${unit} PRIVATE crema_flags ${arg_LINKS} ${arg_PRIVATE_LINKS})
+    add_library(${name} INTERFACE)
+    target_link_libraries(${name} INTERFACE ${unit} crema_flags ${arg_LINKS})
+  else()
+    add_library(${name} STATIC ${sources})
+    crema_compile_together(${name} 0 common_headers)
+    target_link_libraries(${name} PUBLIC crema_flags ${arg_LINKS} PRIVATE ${arg_PRIVATE_LINKS})
   endif()
   list(TRANSFORM arg_HOT PREPEND ${CMAKE_SOURCE_DIR}/${folder}/)
-  set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
-  target_link_libraries(${name} PUBLIC crema_flags ${arg_LINKS} PRIVATE ${arg_PRIVATE_LINKS})
+  set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O3> SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
 
-# The domain: its core, each system by itself, and `behaviors`, the list of them all. Who needs one system builds no other.
+# The domain: its core, each system, and `behaviors`, the list of them all.
 # `systems` has their names, the default first.
 function(crema_behaviors)
   crema_library(behaviors/core LINKS nlohmann_json::nlohmann_json HOT codec.cpp)
@@ -133,7 +180,10 @@ function(crema_behaviors)
   list(REMOVE_DUPLICATES systems)
   crema_list_systems(listed ${systems})
   add_library(behaviors STATIC ${listed})
+  crema_compile_together(behaviors 1 common_headers)
   target_link_libraries(behaviors PUBLIC behaviors_core)
+  list(TRANSFORM systems PREPEND behaviors/ OUTPUT_VARIABLE folders)
+  crema_unit(systems_unit ${folders})
   foreach(system ${systems})
     crema_library(behaviors/${system} LINKS behaviors_core)
     target_link_libraries(behaviors PUBLIC behaviors_${system})

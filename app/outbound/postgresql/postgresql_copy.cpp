@@ -4,6 +4,7 @@
 
 #include "app/outbound/postgresql/columns.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::outbound {
@@ -59,7 +60,7 @@ std::string postgresql_copy::open(std::string_view history, const std::stop_toke
   const auto stored =
       server_.query("SELECT checkpoint, numbers, published FROM " + sql_name(system_.name) + ".copies WHERE schema = $1", {schema_})
           .front();
-  const auto numbers = nlohmann::json::parse(stored[1].value_or("{}"));
+  const auto numbers = json_or_throw(stored[1].value_or("{}"));
   is_published_ = stored[2] == "t";
   for (const auto& v : system_.views)
     tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, numbers.value(v.name, std::uint64_t{0}),
@@ -131,7 +132,7 @@ void postgresql_copy::commit(const progress& p) {
   server_.query("UPDATE " + sql_name(system_.name) +
                     ".copies SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea, numbers = $5::jsonb "
                     "WHERE schema = $1",
-                {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, hex_text(p.checkpoint), numbers.dump()});
+                {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, hex_text(p.checkpoint), dump_json(numbers)});
   if (p.caught_up && !is_published_) publish();
   server_.query("COMMIT");
   in_transaction_ = false;

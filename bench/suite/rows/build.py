@@ -34,9 +34,10 @@ def build(bench, commit):
 
 def measure(bench):
     """Once: it takes a quarter of an hour."""
-    before, now = build(bench, BEFORE), build(bench, "HEAD")
+    now, before = build(bench, "HEAD"), build(bench, BEFORE)
     return RowResult("build", [
         Metric("processor time / before", "", [now[0] / before[0]], at_most(0.25)),
         Metric("time / before", "", [now[1] / before[1]], at_most(0.25)),
         Metric("time", "s", [now[1]]),
+        Metric("time before", "s", [before[1]]),
     ])
