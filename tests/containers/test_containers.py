@@ -3,7 +3,6 @@
 Debian has no Grafana and no Jaeger, so these are not run.
 """
 
-import os
 import pathlib
 import shutil
 import sys
@@ -15,7 +14,7 @@ import yaml
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from containers import Podman  # noqa: E402
-from crema import REPOSITORY, free_port, order_body, run, wait_until  # noqa: E402
+from crema import REPOSITORY, free_port, is_privileged, order_body, run, wait_until  # noqa: E402
 
 HAPROXY = """FROM debian:bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends haproxy
@@ -64,8 +63,8 @@ class Containers(Podman):
 @pytest.fixture(scope="module")
 def containers(tmp_path_factory):
     missing = [tool for tool in ("podman", "podman-compose", "runc", "mmdebstrap") if shutil.which(tool) is None]
-    if missing or os.geteuid() != 0:
-        pytest.skip(f"Containers are run by root, with podman; missing here: {', '.join(missing) or 'root'}.")
+    if missing or not is_privileged():
+        pytest.skip(f"Containers are run by root, with podman; missing here: {', '.join(missing) or 'privileges'}.")
     all_of_them = Containers(tmp_path_factory.mktemp("containers"))
     all_of_them.make_images()
     shutil.copy(REPOSITORY / "docker-compose.yml", all_of_them.directory)

@@ -240,7 +240,9 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     manager = Caller(node, token("manager"))
     for method, path, body in SAMPLES[system].requests:
         wait_until(lambda: manager.request(method, path, json=body).ok, what=f"{method} {path}")
-    permissions = Caller(node, token("operator")).get("/actuator/permissions").json()["collections"]
+    operator = Caller(node, token("operator"))
+    wait_until(lambda: not any(c["outbox"] for c in operator.get("/actuator/contexts").json()), what="nothing is under way")
+    permissions = operator.get("/actuator/permissions").json()["collections"]
     paths = manager.get("/openapi.json").json()["paths"]
     tried = 0
     for collection, grants in permissions.items():

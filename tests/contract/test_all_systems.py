@@ -96,8 +96,8 @@ def test_no_two_systems_use_the_same_notification_id(house):
         assert house.post("/hotel/books", json=book).status_code == 201
 
     def told():
-        """The ids in the log, in order."""
-        return [entry["notificationId"] for entry in map(json.loads, log.read_text().splitlines()) if "notificationId" in entry]
+        """The ids in the log, in order. Its last line may be half written."""
+        return [entry["notificationId"] for entry in map(json.loads, log.read_text().split("\n")[:-1]) if "notificationId" in entry]
 
     def places(system):
         return {tuple(id.split("-")[2:]) for id in told() if id.startswith(system + "-")}

@@ -188,12 +188,20 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
                 process.kill()
         return time.monotonic() - began
 
+    def killed_once_begun(data):
+        with subprocess.Popen([BINARY, "restore", node.data, "--data", data], stdout=subprocess.DEVNULL) as process:
+            wait_until((data / "contents").exists, 60, "the restore's beginning", pause_s=0.001)
+            process.kill()
+
     whole_s = 60
     whole_s = killed_at(1, "restore", node.data, "--data", tmp_path / "whole")
     outcomes = set()
-    for n in range(10):
+    for n in range(12):
         target = make_node(name=f"restored{n}", started=False)
-        killed_at(rng.random(), "restore", node.data, "--data", target.data)
+        if n < 2:  # chance alone may miss the time in which it writes
+            killed_once_begun(target.data)
+        else:
+            killed_at(rng.random(), "restore", node.data, "--data", target.data)
         if not target.data.exists():
             continue
         why = start_or_refusal(target) if (target.data / "contents").exists() else None

@@ -16,6 +16,21 @@ def bytes_free(path):
     return found.f_bavail * found.f_frsize
 
 
+def fill(node, placed=0):
+    """Orders until a refusal stands: one that comes while a flush lags ends with that flush. How many orders there are, and the refusal."""
+    for _ in range(20000):
+        answer = node.post("/orders", json=order_body())
+        if answer.status_code == 201:
+            placed += 1
+            continue
+        assert answer.status_code == 503 and "(data." in answer.json()["detail"], answer.text
+        nothing_under_way(node)
+        wait_until(lambda: node.get("/actuator/health").json()["components"]["storage"]["bytesInMemory"] <= MIB // 2, what="the flush")
+        if node.get("/actuator/health/readiness").status_code != 200:
+            return placed, answer
+    raise AssertionError("no refusal stood")
+
+
 def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node, small_disk):
     node = make_node({"data.reserveBytes": RESERVE, "data.preallocateBytes": MIB, "data.logSegmentBytes": 65536, "log.fileBytesMax": 65536}, started=False)
     node.data = small_disk / "data"
@@ -23,14 +38,10 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
     place(node)
     ballast = small_disk / "ballast"
     ballast.write_bytes(bytes(bytes_free(small_disk) - RESERVE - MIB // 4))
-    placed = 1
-    while (answer := node.post("/orders", json=order_body())).status_code == 201:
-        placed += 1
-        assert placed < 20000, "the disk never ran full"
+    placed, answer = fill(node, placed=1)
     assert answer.status_code == 503 and "data.reserveBytes" in answer.json()["detail"]
     assert int(answer.headers["Retry-After"]) > 0
     assert bytes_free(small_disk) >= RESERVE - MIB // 2  # the logs are on this disk too
-    nothing_under_way(node)
     assert node.get("/actuator/health/liveness").status_code == 200
     assert node.get("/actuator/health/readiness").status_code == 503
     assert node.get("/actuator/health").json()["components"]["storage"]["status"] == "DOWN"
@@ -50,11 +61,7 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
 
 def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_higher_limit_lets_them_in(make_node):
     node = make_node({"data.mapBytesMax": 4 * MIB})
-    placed = 0
-    while (answer := node.post("/orders", json=order_body())).status_code == 201:
-        placed += 1
-        assert placed < 20000, "the limit was never reached"
-    nothing_under_way(node)
+    placed, answer = fill(node)
     for _ in range(3):
         assert answer.status_code == 503 and "data.mapBytesMax" in answer.json()["detail"]
         assert node.get("/actuator/health/liveness").status_code == 200

@@ -163,7 +163,8 @@ def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     segment = node.data / "log" / "0000000000000001.log"
     sound = segment.read_bytes()
     spoilt = bytearray(sound)
-    spoilt[len(sound.rstrip(b"\0")) // 2] ^= 1
+    half = sound[:len(sound.rstrip(b"\0")) // 2]
+    spoilt[len(half.rstrip(b"\0")) - 1] ^= 1  # no checksum covers the zeros between two entries
     segment.write_bytes(spoilt)
 
     place_of_it = re.compile(re.escape(f"segment {segment} at offset ") + r"\d+")

@@ -6,7 +6,7 @@ import tarfile
 
 import pytest
 
-from crema import all_events, embedded, run
+from crema import all_events, embedded, nothing_under_way, run
 
 RELEASED = sorted((pathlib.Path(__file__).parent / "released").glob("*.tar.gz"))
 
@@ -23,6 +23,7 @@ def test_data_of_a_released_version_are_read(make_node, archive):
     node.start()
     assert all_events(node)[:len(told_then)] == told_then
     if system == "cafeteria":  # a finder that did not exist then
+        nothing_under_way(node)
         waiting = embedded(node.get("/drinks/search/findByStatus?status=PaymentApproved"), "drinks")
         assert waiting == [drink for drink in embedded(node.get("/drinks"), "drinks") if drink["status"] == "PaymentApproved"] != []
     node.stop()

@@ -193,7 +193,7 @@ def test_what_the_log_adapter_delivered_outlives_a_kill(make_node):
     log = node.data / "logs" / "crema.log"
 
     def told():
-        lines = [json.loads(line) for line in log.read_text().splitlines()]
+        lines = [json.loads(line) for line in log.read_text().split("\n")[:-1]]  # the last may be half written
         return {line["message"].split()[1] for line in lines if "notificationId" in line}
 
     wait_until(lambda: phones <= told(), what="every notification in the log")

@@ -17,6 +17,7 @@ GET = b"GET /orders?size=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
 def quick(tmp_path_factory):
     """A node that waits for nobody for long."""
     node = Node(tmp_path_factory.mktemp("wire"), {"http.requestReadTimeoutMs": 500, "http.keepAliveIdleMs": 700}).start()
+    node.session.headers["Connection"] = "close"  # else the node may close it just when a test, having waited as long, asks again
     yield node
     node.stop()
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Does in another distribution what README.md says: ./run.sh in a fresh clone of the last commit, until an order is answered. Says how long that took.
-# As root, with mmdebstrap; some five minutes on two processors. The folder has a space in its name, and the user is not root.
-#   tests/distributions/run.sh trixie        or: bookworm, noble, resolute
+# As root, with mmdebstrap and podman; some five minutes on two processors. The container has no privileges, its user is not root, and the
+# folder has a space in its name.
+#   tests/distributions/run.sh trixie                 or: bookworm, noble, resolute
+#   tests/distributions/run.sh trixie ./test.sh       then also this command
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -23,7 +25,6 @@ chmod 755 "$root"
   mmdebstrap --variant=apt --include=ca-certificates,sudo,passwd "$name" "$root" "${sources[@]}"
 
 # How this machine reaches the network.
-cp /etc/resolv.conf "$root/etc/resolv.conf"
 cp -r /usr/local/share/ca-certificates/. "$root/usr/local/share/ca-certificates/"
 for file in /etc/npmrc ~/.npmrc; do [[ ! -f $file ]] || cat "$file" >>"$root/etc/npmrc"; done
 
@@ -42,16 +43,13 @@ done
 echo "The first order was answered after $SECONDS s."
 kill "$node"
 wait "$node"
+time "$@"
 END
-# The mounts and processes end with it.
-unshare --mount --pid --fork --kill-child bash -s "$root" <<'END'
-set -euo pipefail
-mount --rbind /dev "$1/dev"
-mount -t proc proc "$1/proc"
-chroot "$1" bash -c '
+
+in_container=(podman --runtime runc run --rm --network host --ulimit nofile=20000:20000 --ulimit nproc=4096:4096)
+"${in_container[@]}" --rootfs "$root" bash -c '
   update-ca-certificates >/dev/null 2>&1
   useradd --create-home barista
   echo "barista ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/barista
   chown -R barista "/srv/a cafe"'
-chroot --userspec=barista "$1" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/home/barista LANG=C.UTF-8 bash /first-order.sh
-END
+"${in_container[@]}" --user barista --env LANG=C.UTF-8 --rootfs "$root" bash /first-order.sh "${@:2}"

@@ -18,7 +18,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 import extract  # noqa: E402
-from crema import REPOSITORY, wait_until  # noqa: E402
+from crema import REPOSITORY, is_privileged, wait_until  # noqa: E402
 from terminal import agrees, steps  # noqa: E402
 
 TOOLS = ("mmdebstrap", "systemd-nspawn", "nsenter", "dpkg-deb")
@@ -101,8 +101,8 @@ def package():
 @pytest.fixture(scope="module")
 def machine(package, tmp_path_factory):
     missing = [tool for tool in TOOLS if shutil.which(tool) is None]
-    if missing or os.geteuid() != 0:
-        pytest.skip(f"Machines are started by root; missing here: {', '.join(missing) or 'root'}.")
+    if missing or not is_privileged():
+        pytest.skip(f"Machines are started by root; missing here: {', '.join(missing) or 'privileges'}.")
     directory = tmp_path_factory.mktemp("machine")
     shutil.copy(package, directory / "crema_this.deb")
     made = Machine(directory / "root", directory / "crema_this.deb")

@@ -1,6 +1,5 @@
 """Views and events in PostgreSQL: the same as the node answers, each once, whoever is killed; and no order waits for it."""
 
-import os
 import pathlib
 import re
 import shutil
@@ -11,7 +10,7 @@ import time
 import pytest
 
 from cluster import Cluster
-from crema import all_events, all_rows, place, run, set_status, total, wait_until
+from crema import all_events, all_rows, is_privileged, place, run, set_status, total, wait_until
 from samples import SETTINGS, SYSTEMS, Sample
 
 
@@ -241,7 +240,7 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
         cluster.end()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="Only root may stand in for the name server.")
+@pytest.mark.skipif(not is_privileged(), reason="Only root may stand in for the name server.")
 def test_a_name_server_that_says_nothing_delays_no_stop(make_node, tmp_path):
     resolver = tmp_path / "resolv.conf"
     resolver.write_text("nameserver 127.0.0.77\noptions timeout:30 attempts:1\n")

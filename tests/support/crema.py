@@ -74,6 +74,11 @@ def free_port():
                 continue
 
 
+def is_privileged():
+    """May this process make networks and mounts? Root in an ordinary container may not."""
+    return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
+
+
 def run(*arguments, timeout=60, **options):
     """`crema ARGUMENTS`, to its end."""
     return subprocess.run([BINARY, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)

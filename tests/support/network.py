@@ -4,11 +4,13 @@ import os
 import shutil
 import subprocess
 
+from crema import is_privileged
+
 
 def why_not():
     """What is missing for one on this machine; None: nothing."""
-    if os.geteuid() != 0:
-        return "needs root, for network namespaces"
+    if not is_privileged():
+        return "needs root's privileges, for network namespaces"
     missing = [tool for tool in ("ip", "iptables") if shutil.which(tool) is None]
     return f"needs {' and '.join(missing)}" if missing else None
 

@@ -40,6 +40,7 @@ def visit(browser, request):
         page.set_default_timeout(WAIT_MS)
         page.on("pageerror", lambda error: said.append(str(error)))
         page.on("console", lambda m: said.append(m.text) if m.type in ("error", "warning") and not is_of_a_request(m) else None)
+        page.on("requestfailed", lambda r: print(r.url, r.failure))  # shown if the test fails
         page.goto(f"{node.base}/ui/{path}")
         return page
 

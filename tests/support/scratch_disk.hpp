@@ -15,7 +15,9 @@ namespace crema::testing {
 
 inline std::filesystem::path scratch_place() {
   constexpr auto in_memory = "/dev/shm";
-  return access(in_memory, W_OK | X_OK) == 0 ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
+  // A container's has 64 MiB, which is less than a store keeps free.
+  const bool will_do = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
+  return will_do ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
 }
 
 /// A file's bytes, read and written by the disk that may fail.

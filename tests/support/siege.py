@@ -25,6 +25,8 @@ accept-encoding = identity
 url-escaping = false
 timeout = {answer_s}
 parser = false
+# siege 4.1 would follow the Location of a 201, and count that as a transaction, too.
+follow-location = false
 """
 
 

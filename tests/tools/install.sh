@@ -14,6 +14,7 @@ locks=$(cd "$here" && { cat package-lock.json requirements.txt generated/pom.xml
 quietly() {
   local name=$1 log
   shift
+  echo "Installing: $name" >&2
   log=$(mktemp)
   if ! "$@" >"$log" 2>&1; then
     tail -n 30 "$log" >&2
@@ -24,19 +25,20 @@ quietly() {
   rm -f "$log"
 }
 
-echo "Installing the test tools" >&2
 rm -rf "$tools"  # also what an interrupted run has left
 mkdir -p "$tools"
 cp "$here/package.json" "$here/package-lock.json" "$tools"
 quietly npm npm --prefix "$tools" ci --no-audit --no-fund --ignore-scripts
 quietly venv /usr/bin/python3 -m venv "$tools/python"
 quietly pip "$tools/python/bin/pip" install -r "$here/requirements.txt"
-# prometheus DIRECTORY: it and promtool, below it. A list of packages that is too old names a file that is gone.
+# prometheus DIRECTORY: it and promtool, which is a package of its own from Debian 13 on. A list of packages that is too old names a file that is gone.
 prometheus() (
   cd "$1" &&
     { apt-get -qq download prometheus || { apt-get -qq update && apt-get -qq download prometheus; }; } &&
-    dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x --strip-components=3 ./usr/bin/prometheus ./usr/bin/promtool &&
-    rm prometheus_*.deb
+    dpkg-deb -x prometheus_*.deb unpacked &&
+    { [[ -f unpacked/usr/bin/promtool ]] || { apt-get -qq download promtool && dpkg-deb -x promtool_*.deb unpacked; }; } &&
+    mv unpacked/usr/bin/{prometheus,promtool} . &&
+    rm -r unpacked ./*.deb
 )
 quietly prometheus prometheus "$tools"
 if command -v mvn >/dev/null; then

@@ -42,10 +42,12 @@ TEST_CASE("tls: given a certificate made out to somebody else, then nothing is p
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server(no_content, server_tls(ca.issue("DNS:coffee.example,IP:127.0.0.2")));
-  CHECK(post_to(server.url("/", "localhost"), file.path()).trouble ==
-        "certificate verify failed: no alternative certificate subject name matches target host name 'localhost'");
-  CHECK(post_to(server.url("/"), file.path()).trouble ==
-        "certificate verify failed: no alternative certificate subject name matches target host name '127.0.0.1'");
+  for (const std::string host : {"localhost", "127.0.0.1"}) {
+    // The words in between differ with libcurl's version.
+    const auto trouble = post_to(server.url("/", host), file.path()).trouble;
+    CHECK(trouble.starts_with("certificate verify failed: no alternative certificate subject name matches target "));
+    CHECK(trouble.ends_with(" '" + host + "'"));
+  }
   CHECK(server.requests().empty());
 }
 
