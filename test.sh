@@ -13,17 +13,22 @@ all=
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
+# run_tests DIRECTORY [ctest arguments]. Most suites wait more than they work, so two run on each processor.
+failed=
+run_tests() {
+  "$source_dir/tests/progress.py" ctest --output-on-failure -j $((2 * $(nproc))) --test-dir "$@" || failed=yes
+  grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
+}
+
 # What only --all runs, by the names of the tests.
 rest='^(simulation: (1000|900|100 seeds of large)|web$|tools:|containers$|packages$|kubernetes$|postgresql$|kafka$|crash$|bench$|readme|tutorial)'
 
-say "Everyday tests: some 20 minutes on two processors, half of them for building.${all:+ Then the rest, which takes longer.}"
+say "Everyday tests: some 17 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 30 minutes more.}"
 "$source_dir/tools/install-deps.sh" test
-"$source_dir/tests/tools/install.sh"
+"$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh"
 "$source_dir/tools/build.sh" release everyday_tests
-run_tests=(ctest --output-on-failure -j "$(nproc)")
-failed=
 # With --all, what is asked for by name may be among the rest.
-"${run_tests[@]}" --test-dir "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest" "$@" || failed=yes
+run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest" "$@"
 if [[ -z $all ]]; then
   [[ -z $failed ]]
   exit
@@ -35,7 +40,7 @@ fi
 asan_tests=(storage http:server outbound cluster:links)
 tsan_tests=(actors:threads http:server cluster:links)
 
-say "The rest: some 35 minutes on two processors"
+say "The rest: some 30 minutes on two processors"
 "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
 
 # One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.
@@ -70,5 +75,5 @@ add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:suppressions=$source_dir/tools/cmake/tsan.supp}
-"${run_tests[@]}" --test-dir "$build/test" --no-tests=error -R "$rest|^(asan|tsan|fuzz)$" "$@" || failed=yes
+run_tests "$build/test" --no-tests=error -R "$rest|^(asan|tsan|fuzz)$" "$@"
 [[ -z $failed ]]

@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -136,3 +137,29 @@ def test_libphonenumber_is_only_unpacked_where_it_would_remove_the_builds_boost(
 def test_help_needs_no_build(tmp_path):
     done = subprocess.run([shutil.copy(REPOSITORY / "run.sh", tmp_path), "--help"], capture_output=True, text=True)
     assert done.returncode == 0 and "./run.sh --cluster 3" in done.stdout
+
+
+def test_the_tests_say_what_runs_and_what_is_left(tmp_path):
+    """Its last test ends when this one has read about it."""
+    os.mkfifo(tmp_path / "go-on")
+    (tmp_path / "inner").mkdir()
+    (tmp_path / "inner" / "CTestTestfile.cmake").write_text('add_test(inner bash -c "echo why; exit 1")\n')
+    (tmp_path / "CTestTestfile.cmake").write_text(
+        "add_test(good true)\nadd_test(bad ctest --test-dir inner --output-on-failure)\nadd_test(slow cat go-on)\n")
+    with subprocess.Popen([REPOSITORY / "tests" / "progress.py", "ctest", "--output-on-failure", "--timeout", "30"], cwd=tmp_path, text=True,
+                          stdout=subprocess.PIPE, env={**os.environ, "CREMA_PROGRESS_S": "0.1"}) as process:
+        said = []
+        while "Now: slow" not in "".join(said[-1:]):
+            said.append(next(process.stdout))
+        (tmp_path / "go-on").write_text("")
+        summary = process.stdout.read()
+    assert "1 of 3 tests are left, 1 failed. Now: slow (0:" in said[-1]
+    assert "why\n" in said and not any("Passed" in line for line in said)
+    assert "1 tests failed out of 3" in summary and process.returncode != 0
+
+
+def test_what_is_left_out_is_named(tmp_path):
+    shutil.copy(REPOSITORY / "conftest.py", tmp_path)
+    (tmp_path / "test_disk.py").write_text("import pytest\ndef test_full(): pytest.skip('needs root')\n")
+    done = subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, capture_output=True, text=True)
+    assert "Left out: test_disk.py::test_full (needs root)" in done.stdout.splitlines()

@@ -60,8 +60,8 @@ lmdb_options in_steps(std::uint64_t step, std::uint64_t reserve = 0) {
   return o;
 }
 
-constexpr auto no_disk = "skipped: only root can mount the disk that this test fills";
-constexpr auto no_blocks = "skipped: the file system of the temporary directory cannot reserve blocks";
+constexpr auto no_disk = "left out: only root can mount the disk that this test fills";
+constexpr auto no_blocks = "left out: the file system of the temporary directory cannot reserve blocks";
 bool left_out(bool possible, const char* why) {
   if (!possible) WARN(why);
   return !possible;

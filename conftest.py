@@ -1,0 +1,27 @@
+"""For all Python suites."""
+
+import shutil
+
+import pytest
+
+
+@pytest.fixture
+def tmp_path(tmp_path, request):
+    """Only a test that failed keeps its files. A killed node holds 100 MB of the disk, and a run has hundreds of them."""
+    failed_before = request.session.testsfailed
+    yield tmp_path
+    if request.session.testsfailed == failed_before:
+        shutil.rmtree(tmp_path, ignore_errors=True)
+
+
+@pytest.fixture(scope="session")
+def tmp_path_factory(tmp_path_factory, request):
+    yield tmp_path_factory
+    if not request.session.testsfailed:
+        shutil.rmtree(tmp_path_factory.getbasetemp(), ignore_errors=True)
+
+
+def pytest_terminal_summary(terminalreporter):
+    """test.sh repeats these lines: ctest shows nothing of a suite that passed."""
+    for report in terminalreporter.stats.get("skipped", []):
+        terminalreporter.write_line(f"Left out: {report.nodeid} ({report.longrepr[2].removeprefix('Skipped: ')})")

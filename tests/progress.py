@@ -1,0 +1,75 @@
+#!/usr/bin/python3
+"""Runs ctest, and says every 20 seconds how many tests are left, and which ones run. Of ctest's own lines it shows failures and the summary.
+
+    tests/progress.py ctest --test-dir build/release
+"""
+
+import os
+import re
+import subprocess
+import sys
+import threading
+import time
+
+LISTED = re.compile(r"^ +Test +#(\d+): (.*)", re.MULTILINE)
+STARTED = re.compile(r" *Start +(\d+): (.*)")
+ENDED = re.compile(r" *\d+/(\d+) Test +#(\d+): .*?( Passed +[\d.]+ sec)?$")
+NAME_WIDTH = 40
+
+
+def minutes(seconds):
+    return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
+
+
+class Progress:
+    def __init__(self, names):
+        self.began, self.names = time.monotonic(), names  # by number
+        self.running = {}  # by number: since when
+        self.left, self.failed = len(names), 0
+
+    def take(self, line):
+        """True if the line is worth showing. A test may run a ctest of its own, whose tests do not count."""
+        if started := STARTED.match(line):
+            if self.names.get(started[1]) == started[2]:
+                self.running[started[1]] = time.monotonic()
+            return False
+        if ended := ENDED.match(line):
+            total, number, passed = ended.groups()
+            if int(total) == len(self.names) and self.running.pop(number, None):
+                self.left -= 1
+                self.failed += not passed and "***Skipped" not in line
+            return not passed
+        return True
+
+    def __str__(self):
+        now = time.monotonic()
+        running = ", ".join(f"{self.names[number][:NAME_WIDTH]} ({minutes(now - since)})" for number, since in list(self.running.items()))
+        failed = f", {self.failed} failed" if self.failed else ""
+        return f"Testing: {minutes(now - self.began)}. {self.left} of {len(self.names)} tests are left{failed}. Now: {running}"
+
+
+def main():
+    listed = subprocess.run([*sys.argv[1:], "--show-only"], capture_output=True, text=True, errors="replace").stdout
+    progress, ended = Progress(dict(LISTED.findall(listed))), threading.Event()
+
+    def speak():
+        while not ended.wait(float(os.environ.get("CREMA_PROGRESS_S", 20))):
+            print(progress, flush=True)
+
+    speaker = threading.Thread(target=speak)
+    speaker.start()
+    try:
+        with subprocess.Popen(sys.argv[1:], stdout=subprocess.PIPE, text=True, errors="replace") as ctest:
+            for line in ctest.stdout:
+                if progress.take(line):
+                    print(line, end="", flush=True)
+        return ctest.returncode
+    except KeyboardInterrupt:
+        return 130
+    finally:
+        ended.set()
+        speaker.join()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
