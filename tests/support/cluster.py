@@ -100,7 +100,7 @@ class BalancedCluster(Node):
     def __init__(self, directory, system, shards=1):
         super().__init__(directory, system=system)
         # A node that stops is given no more requests before it closes its door.
-        self.cluster = Cluster(directory, system, {"http.drainDelayMs": 600, "cluster.shards": shards})
+        self.cluster = Cluster(directory, system, {"http.drainDelayMs": 800, "cluster.shards": shards})
         self.over, self.restarting, self.failed = threading.Event(), None, None
 
     def launch(self):
