@@ -315,6 +315,6 @@ def test_a_certificate_without_its_key_is_refused_at_the_start(certificates, tmp
 
 
 def test_development_certificates_pass_a_strict_check(certificates):
-    """Python makes it from 3.13 on."""
+    """Python checks this strictly from 3.13 on."""
     done = subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "authority.pem", "localhost.pem"], cwd=certificates, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr

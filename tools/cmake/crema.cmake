@@ -78,7 +78,7 @@ endif()
 set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>)
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fstack-protector-strong;-fstack-clash-protection;-fcf-protection;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=3>")
 target_link_options(crema_flags INTERFACE -Wl,-z,relro,-z,now)
-# A release has -O1, and what -O2 does about small functions. Orders are as fast as with all of -O2, after two thirds of the build time.
+# A release has -O1, and the inlining of -O2. Orders are as fast as with -O2, and the build is shorter (docs/adr/0068).
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-findirect-inlining;-finline-small-functions;-fipa-sra>"
   "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
 # All is bound at the start, so a call into a library needs no detour.
