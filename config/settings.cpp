@@ -366,6 +366,10 @@ void bind_feed(const binder& bind, feed::feed_settings& s) {
   bind(s.linger_ms, integer("feed.lingerMs", 0, 1000,
                             "Waiting readers of topics get new events no more often than this, so that they get larger batches under load.")
                         .in("ms"));
+  bind(s.busy_linger_ms,
+       integer("feed.busyLingerMs", 0, 1000,
+               "Replaces a shorter feed.lingerMs while the node uses over half of the machine's cores, so that orders come first.")
+           .in("ms"));
   bind(s.wait_ms_max,
        integer("feed.waitMsMax", 100, minute_ms, "How long a reader of a topic may wait for events in one request.").in("ms"));
   bind(s.batch_bytes_max,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 
 #include "base/telemetry/log.hpp"
 
@@ -128,7 +129,8 @@ std::optional<event_feed::turn> event_feed::await_turn() {
 
 // Readers see an event once it is counted. The pause makes their batches larger under load; an event after a quiet time does not wait.
 void event_feed::count() {
-  count_at_ms_ = now_ms() + settings_.linger_ms;
+  counted_ms_ = now_ms();
+  count_at_ms_ = counted_ms_ + pace_.pause_ms(false);
   bool is_whole = true;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
@@ -141,6 +143,7 @@ void event_feed::count() {
 
 void event_feed::tick(std::int64_t at_ms) {
   tick_at_ms_ = at_ms + tick_every_ms;
+  pace_.note(at_ms, std::clock() / (CLOCKS_PER_SEC / 1000));
   groups_.tick(at_ms);
   if (at_ms < measure_at_ms_) return;
   measure_at_ms_ = at_ms + measure_every_ms;
@@ -195,7 +198,10 @@ void event_feed::await_counted(std::function<void(bool)> done) {
     is_indexed_ = is_indexed_ || all;
     return all;
   };
-  if (!is_reached()) mailbox_->tell_of_events();  // also after a count that failed
+  if (!is_reached()) {
+    count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
+    mailbox_->tell_of_events();  // also after a count that failed
+  }
   await(counting_wait_ms, is_reached, std::move(done));
 }
 

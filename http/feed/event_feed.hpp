@@ -16,6 +16,7 @@
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "http/feed/coordinator.hpp"
+#include "http/feed/pace.hpp"
 #include "http/feed/shard_index.hpp"
 
 namespace crema::feed {
@@ -109,7 +110,9 @@ class event_feed {
   coordinator groups_;
   std::vector<std::vector<shard_index>> indexes_;  // by system and shard
   std::list<waiter> waiters_;
+  pace pace_{settings_, std::max(1U, std::thread::hardware_concurrency())};
   bool is_indexed_ = false;
+  std::int64_t counted_ms_ = 0;
   std::int64_t count_at_ms_ = 0, tick_at_ms_ = 0, measure_at_ms_ = 0, log_at_ms_ = 0;  // not before
   std::once_flag started_;
   std::thread thread_;

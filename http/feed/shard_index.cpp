@@ -16,6 +16,7 @@ constexpr std::size_t sequence_digits = 20;
 // Other work of the thread waits for no more than this.
 constexpr std::uint64_t strides_at_once = 4;
 constexpr std::size_t recent_max = 256, stored_at_once = 256;
+constexpr std::size_t tail_bytes_max = 1U << 20U;
 
 }  // namespace
 
@@ -76,9 +77,12 @@ void shard_index::store() {
 
 bool shard_index::count() {
   if (stored_ == 0) load();
+  if (tail_.empty() || tail_.size() > stride_ / 2 || tail_bytes_.size() > tail_bytes_max / 2) begin_tail();
   auto left = strides_at_once * stride_;
   const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
+    if (tail_.size() > stride_ || r.encoded.size() > tail_bytes_.capacity() - tail_bytes_.size()) begin_tail();
     pass(head_, r);
+    if (r.events > 0) add_to_tail(r);
     if (++since_checkpoint_ == stride_) {
       checkpoints_.push_back(head_);
       since_checkpoint_ = 0;
@@ -89,6 +93,25 @@ bool shard_index::count() {
   if (is_whole) remember(head_);
   store();
   return is_whole;
+}
+
+void shard_index::begin_tail() {
+  tail_.clear();
+  tail_bytes_.clear();
+  tail_bytes_.reserve(tail_bytes_max);
+  tail_from_ = head_.sequence;
+}
+
+void shard_index::add_to_tail(const record_head& r) {
+  const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
+  tail_.emplace_back(r).encoded = {std::to_address(at), r.encoded.size()};
+}
+
+// May leave out records without events, and those that are not counted.
+void shard_index::scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
+  if (from < tail_from_) return void(source_.scan(from, visit));
+  auto r = std::partition_point(tail_.begin(), tail_.end(), [from](const record_head& h) { return h.sequence < from; });
+  while (r != tail_.end() && visit(*r)) ++r;
 }
 
 void shard_index::remember(const checkpoint& at) {
@@ -135,7 +158,7 @@ bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
   auto open = along.size();
   auto left = strides_at_once * stride_;
   bool has_room = true;
-  source_.scan(at.sequence, [&](const record_head& r) {
+  scan_events(at.sequence, [&](const record_head& r) {
     const auto bucket = bucket_of(r.id, shards_);
     for (auto& f : along) {
       if (r.events == 0 || !f.read.of.has(r.context, bucket)) continue;

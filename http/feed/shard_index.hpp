@@ -1,4 +1,4 @@
-// Finds the n-th event of a partition in the journal of one shard, without a second copy of any event.
+// Finds the n-th event of a partition in the journal of one shard, without a second copy of any event on disk.
 //
 // An offset is how many events of the partition come before. So it follows from the journal alone, and is the same on every node. A
 // checkpoint has these counts for one place in the journal: a read begins at the last one before its offset, and counts on.
@@ -65,6 +65,9 @@ class shard_index {
   void pass(checkpoint& at, const record_head& r) const;
   void load();
   void store();
+  void begin_tail();
+  void add_to_tail(const record_head& r);
+  void scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const;
   void remember(const checkpoint& at);
   const checkpoint& start_of(const partition_read& r) const;
   bool read_from(checkpoint at, std::span<partition_read> reads);
@@ -77,6 +80,10 @@ class shard_index {
   std::deque<checkpoint> recent_;        // where reads ended, as the next ones begin there; the oldest first
   std::size_t stored_ = 0;               // of checkpoints_; 0: not loaded yet
   std::uint32_t since_checkpoint_ = 0;   // records
+  // The records with events from tail_from_ to head_, as they were counted: readers that keep up need no block unpacked again.
+  std::vector<record_head> tail_;
+  std::vector<char> tail_bytes_;  // of their events; never grows while tail_ points into it
+  std::uint64_t tail_from_ = 1;
 };
 
 }  // namespace crema::feed

@@ -433,6 +433,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     in.varint();
     in.bytes();
   }
+  head.encoded.remove_suffix(in.rest().size() + 1);
   return head;
 }
 

@@ -16,6 +16,7 @@ from suite.pairs import measure_in_turn
 from suite.servers import listens, node, processor_s
 
 ORDERS = 250_000
+AGE_MS_MAX = 1000  # of any event, at a reader that keeps up
 
 
 @contextlib.contextmanager
@@ -94,17 +95,26 @@ def delay_ms(own):
 
 
 def orders(bench, reader, seed, seconds):
-    """Of a new node: orders a second, orders for a second of its own processor time, and the reader's share. Without a reader, it has no listener."""
+    """Of a new node: orders a second, orders for a second of its own processor time, the reader's share, and the median age of its events.
+
+    Without a reader, the node has no listener.
+    """
     with node(bench.directory / "followed", {**(listening() if reader else {}), **bench.settings}) as own:
         if reader:
-            tell(reader, "follow", address_of(own), seconds + 0.5)
-        reader_s = processor_s(reader) if reader else 0
+            tell(reader, "follow", address_of(own))
+            reader.stdout.readline()
+        node_s, reader_s = processor_s(own.process), processor_s(reader) if reader else 0
         done = load.measure(own.port, "post", seed=seed, seconds=seconds)
-        used_s = processor_s(own.process)
-        share = (processor_s(reader) - reader_s) / done.seconds / os.cpu_count() if reader else 0
-        if reader and result_of(reader)[0] < 3 * done.requests:
-            raise MeasuredWrongly("the reader did not keep up")
-        return done.per_second, done.requests / used_s, share
+        rates = done.per_second, done.requests / (processor_s(own.process) - node_s)
+        if not reader:
+            return rates
+        share = (processor_s(reader) - reader_s) / done.seconds / os.cpu_count()
+        crema.nothing_under_way(own)
+        tell(reader, "end")
+        missed, age_ms, oldest_ms = map(int, reader.stdout.readline().split())
+        if missed or oldest_ms > AGE_MS_MAX:
+            raise MeasuredWrongly(f"the reader did not keep up: it missed {missed} events, and got one after {oldest_ms} ms")
+        return *rates, share, age_ms
 
 
 def measure(bench):
@@ -112,6 +122,8 @@ def measure(bench):
         with node(bench.directory / "read", {**listening(), **bench.settings}) as own:
             events, behind = catch_up(bench, reader, own)
             delays = [delay_ms(own) for _ in range(bench.rounds)]
+        for _ in range(5):  # until Java has compiled what a waiting reader runs
+            orders(bench, reader, 0, bench.seconds)
         beside = measure_in_turn(bench, "kafka, orders", lambda *round_: orders(bench, None, *round_), lambda *round_: orders(bench, reader, *round_))
     return RowResult("kafka", [
         Metric("a reader that is behind, to a Kafka broker", "×", [own / other for other, own in behind], at_least(0.5)),
@@ -120,4 +132,5 @@ def measure(bench):
         Metric("orders with a reader, to without", "×", [read[0] / alone[0] for alone, read in beside], at_least(0.95)),
         Metric("the same by the node's processor time", "×", [read[1] / alone[1] for alone, read in beside]),
         Metric("the reader's own share of all processors", "%", [100 * read[2] for _, read in beside]),
+        Metric("from an event's recording to that reader", "ms", [read[3] for _, read in beside]),
     ], notes=[f"{events:,.0f} events in 8 partitions; the reader runs on the same processors"])

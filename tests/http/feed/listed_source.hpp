@@ -13,14 +13,19 @@ struct listed_source final : feed_source {
   std::vector<std::pair<notes, std::function<void(bool)>>> pending;
   std::uint64_t present_term = 1;
   bool is_full = false;
+  value event;  ///< what all of them are
   mutable std::uint64_t visited = 0;
+  mutable std::vector<std::string> decoded;
 
   bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override {
     for (const auto& r : records)
       if (r.sequence >= from && (++visited, !visit(r))) return false;
     return true;
   }
-  value decode(std::string_view& /*encoded*/) const override { return {}; }
+  value decode(std::string_view& encoded) const override {
+    decoded.emplace_back(encoded);
+    return event;
+  }
   notes read_notes(std::string_view prefix) const override {
     notes found;
     for (const auto& [key, bytes] : durable)

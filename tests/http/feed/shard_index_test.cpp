@@ -99,4 +99,20 @@ TEST_CASE("index: a start and a read look at one stride, however long the journa
   CHECK(source.visited <= stride);
 }
 
+TEST_CASE("index: a reader that keeps up gets what was counted without a second look at the journal, unless that is too large") {
+  listed_source source;
+  shard_index index(source, contexts, shard, shards, stride);
+  partition_read all{{}, 0, [](const partition_event&) { return true; }};
+  for (const std::size_t bytes : {10U, 200'000U, 200'000U, 200'000U, 10U, 10U, 10U, 600'000U, 2'000'000U, 10U}) {
+    CAPTURE(bytes, all.next);
+    const std::vector<std::string> events{std::string(bytes, 'a'), std::string(bytes, 'b')};
+    for (const auto& e : events) source.records.push_back({source.records.size() + 1, 1, 0, 1, {}, {}, 0, e});
+    REQUIRE(index.count());
+    source.visited = 0;
+    index.read({&all, 1});
+    CHECK((std::exchange(source.decoded, {}) == events));
+    if (bytes <= 200'000) CHECK(source.visited == 0);
+  }
+}
+
 }  // namespace crema::shard_index_test
