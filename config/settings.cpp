@@ -387,6 +387,9 @@ void bind_feed(const binder& bind, feed::feed_settings& s) {
   bind(s.member_bytes_max, integer("kafka.memberBytesMax", kib, mib,
                                    "A member's names and subscriptions together, and also its assignment. Above it: POLICY_VIOLATION.")
                                .in("bytes"));
+  bind(s.groups_bytes_max, integer("kafka.groupsBytesMax", kib, 1024 * mib,
+                                   "Memory for the members, assignments and committed texts of all groups. Above it: POLICY_VIOLATION.")
+                               .in("bytes"));
   bind(s.assignors_max,
        integer("kafka.assignorsMax", 1, 100, "Assignors that a member offers; usual are up to three. Above it: POLICY_VIOLATION."));
   bind(s.commit_metadata_bytes_max, integer("kafka.offsetMetadataBytesMax", 0, 16 * kib,

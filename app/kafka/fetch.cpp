@@ -92,6 +92,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
   std::uint64_t end_of(const fetched_partition& p) const { return events_.end_of(*p.of, p.partition); }
 
   bool is_ready() const {
+    if (r_->from->has_left) return true;
     std::uint64_t waiting = 0;
     for (const auto& p : wanted_) {
       if (p.why != error::none) return true;
@@ -132,7 +133,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
 
   // Clients ask for more only when they have consumed an answer. For one that is behind, the next answer is made meanwhile.
   void read() {
-    if (!identify(*r_)) return;  // its token has ended while it waited
+    if (r_->from->has_left || !identify(*r_)) return;  // it has gone, or its token has ended, while it waited
     const bool is_behind = take_read_ahead() || !read_partitions(*r_, wanted_);
     answer();
     if (!is_behind) return;

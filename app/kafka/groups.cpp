@@ -60,6 +60,11 @@ named_group open_group(const request& r) {
   return g;
 }
 
+void warn_of_limit(const request& r, group_error why) {
+  if (why == group_error::policy_violation)
+    r.warn("It asks for more than kafka.memberBytesMax, kafka.assignorsMax or kafka.groupsBytesMax allows.");
+}
+
 feed::member_claim claim_in(const tree& body, const char* generation = "generation_id") {
   return {text_at(body, "member_id"), text_at(body, "group_instance_id"), body.value(generation, -1)};
 }
@@ -162,6 +167,7 @@ tree describe_group(const request& r, const std::string& name) {
 
 void join_group(const request_ptr& r) {
   const auto tell = [r](const feed::join_answer& a) {
+    warn_of_limit(*r, a.error);
     tree members;
     for (const auto& m : a.members)
       members.push_back({{"member_id", m.id}, {"group_instance_id", text_or_null(m.instance)}, {"metadata", *m.metadata(a.protocol)}});
@@ -181,6 +187,7 @@ void join_group(const request_ptr& r) {
   const auto new_id = (who.client.size() <= shown_name_bytes_max ? who.client : consumer) + "-" + std::to_string(process::random_number());
   g.is->members.join(std::move(who), new_id, r->version >= 4, r->at.events.now_ms(), tell);
   if (g.is->members.state() != feed::group_state::empty) g.is->leases.clear();
+  r->body = {};  // it may wait for long, and no limit counts it
 }
 
 void sync_group(const request_ptr& r) {
@@ -189,10 +196,12 @@ void sync_group(const request_ptr& r) {
   std::map<std::string, feed::assignment> shares;
   for (const auto& a : r->body["assignments"]) shares[text_at(a, "member_id")] = read_assignment(*r, text_at(a, "assignment"));
   const auto tell = [r, protocol = g.is->members.protocol()](group_error why, const std::string& assigned) {
+    warn_of_limit(*r, why);
     r->answer({{"error_code", why}, {"protocol_type", consumer}, {"protocol_name", protocol}, {"assignment", assigned}});
   };
   g.is->members.sync(claim_in(r->body), std::move(shares), r->at.events.now_ms(), tell);
   r->at.events.groups().store_members(text_at(r->body, "group_id"));
+  r->body = {};
 }
 
 void heartbeat(const request_ptr& r) {
@@ -229,6 +238,7 @@ void offset_commit(const request_ptr& r) {
     topics.push_back({{"name", t["name"]}, {"partitions", std::move(partitions)}});
   }
   auto tell = [r, topics](group_error why) mutable {
+    warn_of_limit(*r, why);
     set_where_no_error(topics, why);
     r->answer({{"topics", std::move(topics)}});
   };

@@ -61,6 +61,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void close() {
+    client_->has_left = true;
     socket_.close();
     deadline_.cancel();
     if (owner_.open.erase(shared_from_this()) > 0) owner_.open_gauge.add(-1);
@@ -78,6 +79,14 @@ class connection : public std::enable_shared_from_this<connection> {
     deadline_.expires_after(std::chrono::milliseconds(ms));
     deadline_.async_wait([weak = weak_from_this()](const error_code& ec) {
       if (const auto self = weak.lock(); self && !ec) self->close();
+    });
+  }
+
+  // Nothing is read while a request waits, and a rebalance can take minutes. A client that has gone must not keep its place so long.
+  void watch_peer() {
+    deadline_.expires_after(std::chrono::seconds(1));
+    deadline_.async_wait([weak = weak_from_this()](const error_code& ec) {
+      if (const auto self = weak.lock(); self && !ec && self->is_waiting_) self->socket_.has_left() ? self->close() : self->watch_peer();
     });
   }
 
@@ -107,7 +116,8 @@ class connection : public std::enable_shared_from_this<connection> {
 
   // The answer may come when the connection or the listener is gone.
   void hand_over() {
-    if (is_let_in_) deadline_.cancel();
+    is_waiting_ = true;
+    if (is_let_in_) watch_peer();
     const auto send = [owner = owner_.weak_from_this(), weak = weak_from_this()](reply made) {
       if (const auto all = owner.lock())
         net::post(all->io, [weak, made = std::move(made)] {
@@ -119,6 +129,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void write(const reply& made) {
+    is_waiting_ = false;
     if (made.bytes.size == 0) return close();
     is_let_in_ = is_let_in_ || made.is_let_in;
     if (is_let_in_) close_after(limits().write_timeout_ms);
@@ -133,6 +144,7 @@ class connection : public std::enable_shared_from_this<connection> {
   const std::shared_ptr<client> client_ = std::make_shared<client>();  // the feed's thread has it from the first request on
   std::string bytes_;                                                  // being read
   bool is_let_in_ = false;
+  bool is_waiting_ = false;  // for an answer
 };
 
 void sockets::listen() try {

@@ -2,6 +2,7 @@
 // which versions: requests.cpp. All of it runs on the feed's thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -60,9 +61,10 @@ struct fetched_partition {
 /// What is known of one connection.
 struct client {
   std::string host;
-  std::string certificate_name;  ///< which it has proven to have; empty: none
-  std::string mechanism;         ///< of a SASL exchange that is under way
-  std::string token;             ///< or API key; judged anew with each request
+  std::string certificate_name;        ///< which it has proven to have; empty: none
+  std::string mechanism;               ///< of a SASL exchange that is under way
+  std::string token;                   ///< or API key; judged anew with each request
+  std::atomic<bool> has_left = false;  ///< set by the sockets' thread
   std::size_t fetches = 0;
   std::vector<fetched_partition> read_ahead;  ///< what it will probably ask for next
 };

@@ -169,7 +169,9 @@ void session::on_answer(std::uint64_t turn, const command_answer& answer) {
 }
 
 void session::on_made(std::uint64_t turn, const make_response& make) {
-  if (turn == turn_ && phase_ == phase::waiting) answer_waiting(guarded([&] { return make(request_); }));
+  if (turn != turn_ || phase_ != phase::waiting) return;
+  request_.has_left = socket_.has_left();
+  answer_waiting(guarded([&] { return make(request_); }));
 }
 
 void session::stop_waiting() {

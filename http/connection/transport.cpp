@@ -1,6 +1,7 @@
 #include "http/connection/transport.hpp"
 
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <string>
 #include <string_view>
 
@@ -48,6 +49,11 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
     tls::send_staple(*made, whole->staple);
   }
   return {whole, made};
+}
+
+bool transport::has_left() {
+  pollfd asked{socket_.native_handle(), POLLRDHUP, 0};
+  return ::poll(&asked, 1, 0) > 0;
 }
 
 }  // namespace crema::http

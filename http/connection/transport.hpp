@@ -59,6 +59,8 @@ class transport {
     if (socket_.available(ec) > 0) return true;
     return tls_ && (SSL_has_pending(tls_->native_handle()) == 1 || BIO_ctrl_pending(SSL_get_rbio(tls_->native_handle())) > 0);
   }
+  /// Whether the other side has closed, at least for writing. Also while something that it sent is unread.
+  bool has_left();
   void close() {
     boost::system::error_code ec;
     socket_.close(ec);

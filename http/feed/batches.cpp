@@ -143,7 +143,7 @@ std::optional<receipt> parse_receipt(std::string_view text, const topic_list& to
   receipt r{std::string(next_part()), topics.find(next_part())};
   read(r.partition);
   for (auto* number : {&r.first, &r.next, &r.lease_number}) read(*number);
-  if (r.of == nullptr || !r.of->has(r.partition) || r.first >= r.next || to_text(r) != text) return std::nullopt;
+  if (r.of == nullptr || !r.of->has(r.partition) || r.first > r.next || to_text(r) != text) return std::nullopt;
   return r;
 }
 

@@ -10,7 +10,7 @@
 
 namespace crema::feed {
 
-/// Says all about its batch, so it also counts at the next coordinator.
+/// Says all about its batch, so it also counts at the next coordinator. One without events only ends its lease.
 struct receipt {
   std::string history;
   const topic* of = nullptr;

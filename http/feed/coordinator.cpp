@@ -33,6 +33,12 @@ offset_map decode_offsets(std::string_view bytes) {
   return offsets;
 }
 
+std::size_t text_bytes_of(const offset_map& offsets) noexcept {
+  std::size_t sum = 0;
+  for (const auto& [key, at] : offsets) sum += at.metadata.size();
+  return sum;
+}
+
 template <class Value>
 bool has_topic(const std::map<partition_key, Value>& by_partition, const topic& t) {
   const auto first = by_partition.lower_bound({t.key, 0});
@@ -96,10 +102,19 @@ void coordinator::load(std::int64_t now_ms) {
     g.members.restore(bytes, now_ms);
     g.stored_generation = g.members.generation();
   }
+  measure();
+}
+
+void coordinator::measure() {
+  memory_.used_bytes = 0;
+  for (const auto& [name, g] : groups_) {
+    memory_.used_bytes += g.members.bytes();
+    for (const auto& offsets : g.offsets) memory_.used_bytes += text_bytes_of(offsets);
+  }
 }
 
 consumer_group& coordinator::add(const std::string& name) {
-  return groups_.try_emplace(name, consumer_group{group(settings_), std::vector<offset_map>(stores_.size())}).first->second;
+  return groups_.try_emplace(name, consumer_group{group(settings_, memory_), std::vector<offset_map>(stores_.size())}).first->second;
 }
 
 consumer_group* coordinator::find(const std::string& name) {
@@ -129,6 +144,12 @@ void coordinator::commit(const std::string& name, const std::vector<commit_entry
     offsets.erase({e.of->key, e.partition});
     if (e.to) offsets[{e.of->key, e.partition}] = *e.to;
   }
+  std::size_t old_bytes = 0, new_bytes = 0;
+  for (const auto& [system, offsets] : changed) {
+    old_bytes += text_bytes_of(groups_.at(name).offsets[system]);
+    new_bytes += text_bytes_of(offsets);
+  }
+  if (!memory_.replace(old_bytes, new_bytes)) return done(group_error::policy_violation);
   replace(name, std::move(changed), std::move(done));
 }
 
@@ -167,6 +188,7 @@ void coordinator::tick(std::int64_t now_ms) {
     std::erase_if(g.leases, [&](const auto& l) { return now_ms >= l.second.until_ms; });
   }
   std::erase_if(groups_, [](const auto& g) { return g.second.is_unused(); });
+  measure();
 }
 
 bool consumer_group::is_unused() const {

@@ -76,7 +76,7 @@ class coordinator {
   consumer_group* find(const std::string& name);
   const std::map<std::string, consumer_group>& all() const noexcept { return groups_; }
 
-  /// Of a group that is there. `done` once they are durable.
+  /// Of a group that is there. `done` once they are durable, or with policy_violation where their texts have no room.
   void commit(const std::string& name, const std::vector<commit_entry>& entries, outcome done);
   /// `done` once all that is in memory now is durable, and no other node has taken over.
   void confirm(outcome done);
@@ -90,10 +90,12 @@ class coordinator {
  private:
   consumer_group& add(const std::string& name);
   void load(std::int64_t now_ms);
+  void measure();
   void replace(const std::string& name, std::map<std::size_t, offset_map> by_system, outcome done);
 
   const feed_settings& settings_;
   const std::vector<feed_source*> stores_;
+  group_memory memory_{settings_.groups_bytes_max};
   std::vector<std::uint64_t> terms_;  // of the stores, in which the groups were read; empty: this node does not coordinate
   std::map<std::string, consumer_group> groups_;
 };

@@ -6,6 +6,26 @@
 
 namespace crema::feed {
 
+namespace {
+
+std::size_t bytes_of(const assignment& a) noexcept { return a.bytes.size() + a.partitions.size() * sizeof a.partitions[0]; }
+
+// The names of its topics are copies from its metadata.
+std::size_t bytes_of(const member& m) noexcept {
+  auto bytes = sizeof m + m.client.size() + m.instance.size() + m.topics.size() * sizeof m.topics[0] + bytes_of(m.assigned);
+  for (const auto& [name, metadata] : m.protocols) bytes += name.size() + 2 * metadata.size();
+  return bytes;
+}
+
+}  // namespace
+
+bool group_memory::replace(std::size_t old_bytes, std::size_t new_bytes) noexcept {
+  if (new_bytes <= old_bytes) return true;
+  if (used_bytes + new_bytes - old_bytes > bytes_max) return false;
+  used_bytes += new_bytes - old_bytes;
+  return true;
+}
+
 std::string_view name_of(group_state s) noexcept {
   constexpr std::string_view names[] = {"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"};
   return names[static_cast<std::size_t>(s)];
@@ -26,6 +46,12 @@ std::vector<const member*> group::members() const {
   std::vector<const member*> all;
   for (const auto& m : members_) all.push_back(&m.is);
   return all;
+}
+
+std::size_t group::bytes() const noexcept {
+  auto sum = promised_.size() * sizeof(member);
+  for (const auto& m : members_) sum += bytes_of(m.is);
+  return sum;
 }
 
 group::session* group::find(std::string member::*by, const std::string& wanted) {
@@ -72,11 +98,14 @@ void group::join(member who, const std::string& new_id, bool confirms_id, std::i
   } else if (at == nullptr && members_.size() + promised_.size() >= settings_.members_max) {
     return reply({group_error::group_max_size_reached, {}});
   } else if (confirms_id && who.instance.empty()) {
+    if (!memory_.replace(0, sizeof(member))) return reply({group_error::policy_violation, {}});
     promised_[new_id] = now_ms + who.session_ms;
     return reply({group_error::member_id_required, new_id});
   } else {
     who.id = new_id;
   }
+  if (at != nullptr) who.assigned = at->is.assigned;  // keeps the room for its next one
+  if (!memory_.replace(at != nullptr ? bytes_of(at->is) : 0, bytes_of(who))) return reply({group_error::policy_violation, {}});
   if (at == nullptr) at = &members_.emplace_back();
   at->refuse_waiting(at->is.id == who.id ? group_error::rebalance_in_progress : group_error::fenced_instance_id);
   *at = {std::move(who), now_ms, std::move(reply)};
@@ -136,9 +165,16 @@ void group::sync(const member_claim& who, std::map<std::string, assignment> shar
   if (state_ == group_state::stable) return reply(group_error::none, own.is.assigned.bytes);
   for (const auto& [id, share] : shares)
     if (share.bytes.size() > settings_.member_bytes_max) return reply(group_error::policy_violation, {});
+  const bool leads = &own == &members_.front();
+  std::size_t old_bytes = 0, new_bytes = 0;
+  for (const auto& m : members_) {
+    old_bytes += bytes_of(m.is.assigned);
+    new_bytes += bytes_of(shares[m.is.id]);
+  }
+  if (leads && !memory_.replace(old_bytes, new_bytes)) return reply(group_error::policy_violation, {});
   own.refuse_waiting(group_error::rebalance_in_progress);
   own.syncing = std::move(reply);
-  if (&own != &members_.front()) return;
+  if (!leads) return;
   state_ = group_state::stable;
   for (auto& m : members_) {
     m.is.assigned = std::move(shares[m.is.id]);

@@ -74,13 +74,22 @@ struct join_answer {
   std::vector<member> members = {};  ///< for the leader only
 };
 
+/// What clients have filled in all groups together. It grows at once, and shrinks when the coordinator measures it.
+struct group_memory {
+  const std::size_t& bytes_max;
+  std::size_t used_bytes = 0;
+
+  /// False: there is no room. What does not grow always has room.
+  bool replace(std::size_t old_bytes, std::size_t new_bytes) noexcept;
+};
+
 class group {
  public:
   using join_reply = std::function<void(const join_answer&)>;
   using sync_reply = std::function<void(group_error, const std::string& assigned)>;
 
-  /// The settings outlive it.
-  explicit group(const feed_settings& settings) : settings_(settings) {}
+  /// Both outlive it.
+  group(const feed_settings& settings, group_memory& memory) : settings_(settings), memory_(memory) {}
 
   /// `new_id`: for a member that has none. `confirms_id`: it can first be told this id, and comes again with it. Then a client that gives
   /// up and tries again leaves no member behind.
@@ -102,6 +111,8 @@ class group {
   const std::string& protocol() const noexcept { return protocol_; }
   /// The leader first. They die with the next change.
   std::vector<const member*> members() const;
+  /// About what it takes of group_memory.
+  std::size_t bytes() const noexcept;
   /// It has no member, and expects none.
   bool is_unused() const noexcept { return members_.empty() && promised_.empty(); }
 
@@ -130,6 +141,7 @@ class group {
   std::string elect_protocol() const;
 
   const feed_settings& settings_;
+  group_memory& memory_;
   group_state state_ = group_state::empty;
   std::int32_t generation_ = 0;
   std::string protocol_;

@@ -16,6 +16,7 @@ struct feed_settings {
   std::size_t groups_max = 1000;
   std::size_t members_max = 200;
   std::size_t member_bytes_max = 65'536;
+  std::size_t groups_bytes_max = 64U << 20U;
   std::size_t assignors_max = 16;
   std::size_t commit_metadata_bytes_max = 4096;
   std::int64_t join_delay_ms = 300;

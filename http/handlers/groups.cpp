@@ -1,6 +1,7 @@
 // Consumer groups by HTTP: batches and their acknowledgements, and what operators see of them. docs/http.md.
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/feed/batches.hpp"
 #include "http/handlers/handlers.hpp"
@@ -49,11 +50,47 @@ feed::completion without_content(const feed_answer_ptr& answer) {
 }
 
 // On the feed's thread of the node that coordinates. `r` is what another node is asked.
-action at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
+operation_plan at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
   auto& first = s.door.shards().empty() ? s.door : *s.door.shards().front();
   if (is_answered_elsewhere(first, r)) return ask_leader(first, r, s.base(r));
   return operation_plan{[&s, work = std::move(work)](std::function<void(make_response)> done) {
     s.topics->post([work, answer = std::make_shared<feed_answer>(std::move(done))] { work(answer); });
+  }};
+}
+
+operation_plan acknowledgement(const site& s, const request& r, const std::string& name, const feed::receipt& receipt) {
+  return at_coordinator(s, r, [&at = *s.topics, name, receipt](const feed_answer_ptr& answer) {
+    feed::acknowledge(at, name, receipt, without_content(answer));
+  });
+}
+
+// Ends the lease, and takes the events out of the answer. The lease may be at another node: only the answer tells of it.
+void hand_back(const site& s, const std::string& name, request r, response& batch) {
+  constexpr std::string_view before = "Crema-Receipt: ";
+  const auto line = batch.headers.find(before);
+  if (line == std::string::npos) return;
+  const auto first = line + before.size(), end = batch.headers.find("\r\n", first);
+  auto receipt = feed::parse_receipt(batch.headers.substr(first, end - first), s.topics->topics());
+  if (!receipt) return;
+  receipt->next = receipt->first;
+  batch.headers.erase(line, end + 2 - line);
+  batch.body.clear();
+  r.verb = method::post;
+  r.target = "/events/acknowledgements";
+  r.body = dump_json(json{{"group", name}, {"receipt", feed::to_text(*receipt)}});
+  acknowledgement(s, r, name, *receipt).start([](const make_response&) {});
+}
+
+// Else a reader that has left while it waited would keep a partition from the others for feed.acknowledgeMs.
+operation_plan unless_reader_leaves(const site& s, const std::string& name, operation_plan taking) {
+  return {[&s, name, taking = std::move(taking)](const std::function<void(make_response)>& done) {
+    taking.start([&s, name, done](const make_response& make) {
+      done([&s, name, make](const request& now) {
+        auto batch = make(now);
+        if (now.has_left) hand_back(s, name, now, batch);
+        return batch;
+      });
+    });
   }};
 }
 
@@ -113,7 +150,7 @@ action answer_batch(const site& s, const call_ptr& c) {
   const auto media = times == time_form::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
   if (c->r.verb == method::head) return response{200, media, {}, {}, false};  // nobody would get the batch
   wanted.append = [&door = s.door, times](std::string& body, const stored_event& e) { append_feed_entry(body, door, e, false, times); };
-  return at_coordinator(s, passed_on, [&from = *s.topics, &door = s.door, wanted, media](const feed_answer_ptr& answer) {
+  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &door = s.door, wanted, media](const feed_answer_ptr& answer) {
     feed::take_batch(from, wanted, [&door, answer, media](result<feed::batch> taken) {
       if (!taken) return answer->refuse(taken.why());
       response made{200, media, std::move(taken->body), {}, false};
@@ -122,6 +159,7 @@ action answer_batch(const site& s, const call_ptr& c) {
       answer->give(std::move(made));
     });
   });
+  return wanted.wait_ms == 0 ? std::move(taking) : unless_reader_leaves(s, wanted.group_name, std::move(taking));
 }
 
 action acknowledge_batch(const site& s, const call_ptr& c) {
@@ -136,9 +174,7 @@ action acknowledge_batch(const site& s, const call_ptr& c) {
   if (const auto p = refuse_topic(s, *c, *receipt->of)) return render(*p, c->r);
   if (!s.door.history().empty() && receipt->history != s.door.history())
     return render(problem{problem_code::place_lost, "The receipt is of another history: the data were restored. Take a new batch."}, c->r);
-  return at_coordinator(s, c->r, [&at = *s.topics, name, receipt](const feed_answer_ptr& answer) {
-    feed::acknowledge(at, name, *receipt, without_content(answer));
-  });
+  return acknowledgement(s, c->r, name, *receipt);
 }
 
 action answer_groups(const site& s, const call_ptr& c) {

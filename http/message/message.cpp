@@ -36,6 +36,7 @@ void request::clear() {
                   &crema_page})
     s->clear();
   host_count = 0;
+  has_left = false;
   has_idempotency_key = false;
   idempotency_key_repeats = false;
   has_transfer_encoding = false;

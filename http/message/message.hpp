@@ -44,6 +44,7 @@ struct request {
   std::string local_authority;   ///< "127.0.0.1:8080": stands in where no usable Host was sent
   bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded may be believed
   bool over_tls = false;         ///< or is sent there
+  bool has_left = false;         ///< the peer, as of the end of an operation_plan
   trace_context trace;
   timestamp now;
   std::int64_t ticks_ms = 0;  ///< of a clock that is never set, for what is counted by time

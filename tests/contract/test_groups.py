@@ -2,9 +2,11 @@
 
 import concurrent.futures
 import json
+import socket
 
 import pytest
 
+from cluster import Cluster
 from crema import all_events, nothing_under_way, place, run, wait_until
 
 
@@ -83,6 +85,20 @@ def test_a_batch_that_nobody_acknowledges_comes_again(make_node):
     place(node)
     events, _ = take(node, "billing")
     assert take(node, "billing", waitMs=30000, size=1000)[0] == events != []
+
+
+def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_path, request):
+    cluster = Cluster(tmp_path, settings={"feed.acknowledgeMs": 3_600_000})
+    request.addfinalizer(cluster.end)
+    for node in cluster.start().nodes.values():
+        read_to_the_end(node, "billing")
+        with node.connect() as left:
+            left.sendall(b"GET /events?group=billing&context=order&waitMs=30000 HTTP/1.1\r\nHost: crema\r\n\r\n")
+            left.shutdown(socket.SHUT_WR)
+            number = place(node)
+            assert b"Crema-Receipt" not in left.makefile("rb").read()
+        events, receipt = take(node, "billing", waitMs=20000)
+        assert ids(events) == [number] and acknowledge(node, "billing", receipt) == 204
 
 
 def test_places_and_receipts_outlive_a_kill_and_a_deleted_group_begins_anew(make_node):

@@ -143,6 +143,25 @@ def test_a_group_takes_few_assignors_and_tells_each_offset_once(make_node):
     assert wire.ask(9, 3, text("billing") + array(text("cafeteria") + array(bytes(4), bytes(4)))).count(b"a note") == 1
 
 
+def test_all_groups_together_have_a_limit(make_node):
+    node = make_node({**listening(), "kafka.groupsBytesMax": 1024})
+    wire = Wire(node)
+    assert [wire.commit(name, "cafeteria", "m" * n) for name, n in (("a", 1000), ("b", 25), ("b", 24))] == [0, KafkaError.POLICY_VIOLATION, 0]
+    assert wire.join("c", "cafeteria") == KafkaError.POLICY_VIOLATION
+    wait_until(lambda: "kafka.groupsBytesMax" in (node.data / "logs/crema.log").read_text())
+
+
+def test_a_client_that_leaves_during_a_rebalance_frees_its_connection(make_node):
+    node = make_node({**listening(), "kafka.joinDelayMs": 0})
+    silent, leaving = Wire(node), Wire(node)
+    assert silent.join("billing", "cafeteria", session_ms=600_000) == 0
+    leaving.begin_join("billing", "cafeteria")
+    wait_until(lambda: len(group_of(node)["members"]) == 2)
+    leaving.socket.close()
+    wait_until(lambda: "crema_kafka_connections 1\n" in node.get("/actuator/prometheus").text, 30)
+    assert group_of(node)["state"] == "PreparingRebalance"
+
+
 def test_a_reader_by_http_is_told_of_an_offset_beyond_the_end(make_node):
     node = make_node(listening())
     for offset, status in ((0, 200), (1, 409)):

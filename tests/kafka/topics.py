@@ -110,7 +110,11 @@ class Wire:
         entry = text(topic) + array(struct.pack(">iq", 0, offset) + text(metadata))
         return short(self.ask(8, 2, text(group) + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + array(entry)), -2)
 
-    def join(self, group, topic, assignors=1):
-        """The error."""
+    def begin_join(self, group, topic, assignors=1, session_ms=30000):
         subscription = struct.pack(">h", 0) + array(text(topic)) + sized(b"")
-        return short(self.ask(11, 0, text(group) + struct.pack(">i", 30000) + text("") + text("consumer") + array(*[text("range") + sized(subscription)] * assignors)))
+        self.send(11, 0, text(group) + struct.pack(">i", session_ms) + text("") + text("consumer") + array(*[text("range") + sized(subscription)] * assignors))
+
+    def join(self, *what, **how):
+        """The error."""
+        self.begin_join(*what, **how)
+        return short(self.receive())

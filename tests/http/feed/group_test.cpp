@@ -63,10 +63,10 @@ struct billing {
     sync("a");
     sync("b");
   }
-  void commit(std::uint64_t offset) {
+  void commit(std::uint64_t offset, const std::string& text = {}) {
     whole();
     outcome.reset();
-    groups.commit("billing", {{&orders, 0, committed_offset{offset, {}}}}, [this](group_error why) { outcome = why; });
+    groups.commit("billing", {{&orders, 0, committed_offset{offset, text}}}, [this](group_error why) { outcome = why; });
   }
 };
 
@@ -204,6 +204,36 @@ TEST_CASE_METHOD(billing, "group: an assignment may be as large as a member, and
   ++settings.member_bytes_max;
   sync("a");
   CHECK(synced.at("a").first == none);
+}
+
+TEST_CASE_METHOD(billing, "coordinator: when the memory for groups is full, nothing grows, and what is there goes on") {
+  join_two();
+  settings.groups_bytes_max = g().bytes();
+  sync("a");
+  CHECK(synced.at("a").first == policy_violation);
+  settings.groups_bytes_max += 1000;
+  sync("a");
+  commit(1, "note");
+  settings.groups_bytes_max = g().bytes() + 4;
+  pass(0);
+  for (const bool confirms_id : {false, true}) {
+    join("c", newcomer(), confirms_id);
+    CHECK(joined.at("c").error == policy_violation);
+  }
+  commit(2, "notes");
+  CHECK(outcome == policy_violation);
+  commit(2, "more");
+  store.commit();
+  CHECK(outcome == none);
+  rejoin("a");
+  rejoin("b");
+  pass(0);
+  sync("a");
+  CHECK(synced.at("a").first == none);
+  CHECK(g().leave({"b"}, now) == none);
+  pass(0);
+  join("c", newcomer(), true);
+  CHECK(joined.at("c").error == member_id_required);
 }
 
 }  // namespace crema::group_test
