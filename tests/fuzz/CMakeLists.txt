@@ -12,7 +12,7 @@ function(crema_fuzz name)
   set(found ${CMAKE_CURRENT_BINARY_DIR}/${name})
   file(MAKE_DIRECTORY ${found})
   # New inputs go to the build tree; those of the source tree are read only.
-  add_test(NAME "fuzz: ${name}" COMMAND ${name}_fuzz -max_total_time=${CREMA_FUZZ_SECONDS} -max_len=4096 -timeout=10 -rss_limit_mb=2048
+  add_test(NAME "fuzz: ${name}" COMMAND ${name}_fuzz ${${name}_options} -max_total_time=${CREMA_FUZZ_SECONDS} -max_len=4096 -timeout=10 -rss_limit_mb=2048
            -print_final_stats=1 -artifact_prefix=${found}/ ${found} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   set_tests_properties("fuzz: ${name}" PROPERTIES TIMEOUT 300)
 endfunction()
@@ -22,5 +22,8 @@ crema_fuzz(json)
 crema_fuzz(journal)
 crema_fuzz(settings)
 crema_fuzz(tokens)
+set(kafka_options -entropic=0)  # one input reaches so much code that weighing it takes ten times as long as running it
+crema_fuzz(kafka)
+target_link_libraries(kafka_fuzz PRIVATE app_kafka)
 crema_fuzz(links)
 target_link_libraries(links_fuzz PRIVATE cluster_links)

@@ -1,0 +1,76 @@
+// Requests of one Kafka client, each behind its size in two bytes, through the crate and the handlers. There are some events, and the
+// group "g" waits for the assignment of its member "m". No request throws, and each ends once: with a whole answer, or with none.
+#include <cstdint>
+#include <future>
+#include <string_view>
+
+#include "app/kafka/requests.hpp"
+#include "tests/fuzz/require.hpp"
+#include "tests/http/fake_front_door.hpp"
+#include "tests/http/feed/listed_source.hpp"
+
+using namespace crema;
+
+namespace {
+
+// Also what the step has posted is done.
+void run(feed::event_feed& events, const std::function<void()>& step) {
+  std::promise<void> done;
+  events.post([&] {
+    try {
+      step();
+    } catch (const std::exception& e) { fuzz::require(false, e.what()); }
+    events.post([&] { done.set_value(); });
+  });
+  done.get_future().wait();
+}
+
+void join_member(feed::event_feed& events) {
+  feed::group_error why{};
+  feed::member m;
+  m.session_ms = events.settings().session_ms_min;
+  m.protocols.emplace_back("range", "");
+  events.groups().open("g", 0, why)->members.join(m, "m", false, 0, [](const feed::join_answer&) {});
+}
+
+void send_all(std::string_view bytes, std::size_t& open) {
+  static fake::door door;
+  static const http::doorkeeper people{http::server_settings{}};
+  door.wakes.clear();
+  testing::listed_source source;
+  source.event = value::of(fake::cup_placed{});
+  for (std::uint64_t n = 1; n <= 20; ++n) source.records.push_back({n, 1, 0, n, {static_cast<std::int64_t>(n)}, {}, n - 1, {}});
+  feed::feed_settings settings;
+  settings.aliases = {"t=" + door.system().name + "/2"};
+  settings.join_delay_ms = settings.wait_ms_max = 0;
+  telemetry::metrics metrics;
+  feed::event_feed events(settings, {{&door, {&source}}}, metrics, [] { return std::int64_t{0}; });
+  events.set_kafka_address("127.0.0.1:9092");
+  kafka::broker broker{{}, events, people, nullptr, [] { return timestamp{}; }, INT64_MAX};
+  const auto client = std::make_shared<kafka::client>();
+  const auto take = [&open](const kafka::reply& r) {
+    const std::string_view frame(r.bytes.data.get(), r.bytes.size);
+    fuzz::require(open-- > 0, "a request ends once");
+    fuzz::require(frame.empty() ? r.closes : kafka::read_big_endian(frame.substr(0, 4)) + 4 == frame.size(), "an answer is whole");
+  };
+  run(events, [&] { join_member(events); });
+  while (bytes.size() >= 2) {
+    const auto frame = bytes.substr(2, kafka::read_big_endian(bytes.substr(0, 2)));
+    bytes.remove_prefix(2 + frame.size());
+    run(events, [&] {
+      ++open;
+      kafka::handle(std::make_shared<kafka::request>(broker, client, take), frame);
+      source.commit();
+    });
+  }
+  events.stop();
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  std::size_t open = 0;
+  send_all({reinterpret_cast<const char*>(data), size}, open);
+  fuzz::require(open == 0, "each request ends");
+  return 0;
+}
