@@ -30,14 +30,17 @@ def is_of_a_request(message):
 
 @pytest.fixture
 def visit(browser, request):
-    """visit(node, "console/books") opens a page as a new reader; visit(…, beside=page) as another tab of the same one."""
+    """visit(node, "console/books") opens a page as a new reader; visit(…, beside=page) as another tab of the same one.
+    With steers_clock=True, the test may stop and advance the page's time by `page.clock`."""
     contexts, said = [], []
 
-    def open_page(node, path="", language="en-GB", colours="light", size=DESK, beside=None, **options):
+    def open_page(node, path="", language="en-GB", colours="light", size=DESK, beside=None, steers_clock=False, **options):
         if beside is None:
             contexts.append(browser.new_context(locale=language, color_scheme=colours, viewport=size, reduced_motion="reduce", **options))
         page = (beside.context if beside else contexts[-1]).new_page()
         page.set_default_timeout(WAIT_MS)
+        if steers_clock:
+            page.clock.install()
         page.on("pageerror", lambda error: said.append(str(error)))
         page.on("console", lambda m: said.append(m.text) if m.type in ("error", "warning") and not is_of_a_request(m) else None)
         page.on("requestfailed", lambda r: print(r.url, r.failure))  # shown if the test fails

@@ -3,13 +3,12 @@
 import datetime
 
 import pytest
-from chromium import DESK, PHONE
+from chromium import DESK, PHONE, WAIT_MS
 from crema import nothing_under_way, total
 from people import People, sign_in
 from playwright.sync_api import Error, expect
 from resources import create
 
-GAPS_MS = (60, 120, 200, 0)  # between presses
 CARD = "1234567890129876"
 
 
@@ -69,24 +68,32 @@ def shop_of(shop, make_node, visit, **options):
     return node, *shop(node, visit, **options)
 
 
-def press_again_and_again(page, button, tap):
+def press_again_and_again(page, button, tap, collection):
+    """Twice at once, and twice after the answer. By the page's own clock: on a busy machine, presses may be seconds apart."""
     expect(button).to_be_enabled()
     button.scroll_into_view_if_needed()
     box = button.bounding_box()
     place = (box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
-    for gap in GAPS_MS:
-        (page.touchscreen.tap if tap else page.mouse.click)(*place)
-        page.wait_for_timeout(gap)
+    press = page.touchscreen.tap if tap else page.mouse.click
+    page.clock.pause_at(page.evaluate("Date.now()") / 1000 + WAIT_MS / 1000)  # a moment that cannot have passed on the way there
+    with page.expect_response(f"**/{collection}") as answer:
+        press(*place)
+        page.clock.run_for(60)
+        press(*place)
+    assert answer.value.status == 201
+    answer.value.finished()
+    for gap_ms in (120, 200):
+        page.clock.run_for(gap_ms)
+        press(*place)
+    page.clock.resume()
 
 
 @pytest.mark.parametrize("tap", [False, True], ids=["mouse", "touch"])
 @pytest.mark.parametrize("shop", SHOPS)
 def test_who_presses_twice_asks_once(make_node, visit, shop, tap):
     size = {"size": PHONE, "has_touch": True, "is_mobile": True} if tap else {"size": DESK}
-    node, page, collection, button = shop_of(shop, make_node, visit, **size)
-    with page.expect_response(f"**/{collection}") as answer:
-        press_again_and_again(page, button, tap)
-    assert answer.value.status == 201
+    node, page, collection, button = shop_of(shop, make_node, visit, steers_clock=True, **size)
+    press_again_and_again(page, button, tap, collection)
     nothing_under_way(node)
     assert total(node, collection) == 1
     if shop in (cafeteria, breakfast, rewards):  # the others show another page, or ask for other days
