@@ -212,9 +212,9 @@ void replica::advance() {
   end_proposals();
 }
 
-// What is sent at once is on its way while this node writes.
+// What is sent at once is on its way while this node syncs. It may tell of commits, so they are applied first: else a read at a follower
+// could see what a later one at the leader, under its lease, does not.
 void replica::begin(work w) {
-  for (auto& m : w.send) send(std::move(m));
   if (w.cast) last_ballot_ = *w.cast;
   if (w.install) install(*w.install);
   if (w.cast) note(*w.cast, w.append.empty() ? last_ + 1 : w.append.front().index);
@@ -223,6 +223,7 @@ void replica::begin(work w) {
     last_ = e.index;
   }
   for (const auto& e : w.committed) apply(e);
+  for (auto& m : w.send) send(std::move(m));
   for (const auto& read : w.reads) parts_.on_read(read);
   if (w.wanted_entries != 0) fetch(w.wanted_entries);
   if (w.wanted_snapshot != 0) copy_state(w.wanted_snapshot);

@@ -112,6 +112,11 @@ class replicated_shard {
 
   // A link brings the copy first, and then the message that offers it.
   void send(replica_id from, outgoing out) {
+    // Its own sync, or other members, may commit more after a message was made.
+    const auto& r = nodes_.at(from).there;
+    const bool commits_by_answers = r && r->who().voters.size() > 1 && r->who() == members_before_;
+    if (commits_by_answers && r->is_ready_to_lead() && r->applied() < r->agreement().status().committed)
+      fail("a leader tells of a commit that a read under its lease would not see");
     fs::path state;
     if (!out.state.empty()) {
       const auto made = fs::last_write_time(out.state / storage::data_file_name);
@@ -142,6 +147,7 @@ class replicated_shard {
   void with(node& n, const std::function<void(replica&)>& act) {
     if (!n.there) return;
     guard(n, [&] {
+      members_before_ = n.there->who();
       act(*n.there);
       n.there->advance();
       look_at(*n.there);
@@ -318,6 +324,7 @@ class replicated_shard {
   scratch_disk scratch_;
   no_transactions no_transactions_;
   replicas_run result_;
+  members members_before_;                            // of the replica that is at work
   std::map<replica_id, fs::file_time_type> offered_;  // the last copy of each replica's state
   replica_id last_id_ = 0;
   std::map<replica_id, node> nodes_;
