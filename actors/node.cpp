@@ -92,10 +92,8 @@ void node::start() {
   p.shared->read = p.given.read;
   p.shared->send_to_shard = p.given.send_to_shard;
   p.shared->homes = p.given.homes;
-  const auto state_of = [&p](shard_id s) -> const storage::store& {
-    return p.given.homes != nullptr ? p.given.homes->state_of(s) : *p.given.store;
-  };
-  p.shared->references = std::make_shared<reference_data>(*p.given.system, p.settings, *p.given.time, state_of, p.given.catch_up);
+  p.shared->references =
+      std::make_shared<reference_data>(*p.given.system, p.settings, *p.given.time, *p.given.store, p.given.read_references);
   p.count_outstanding();
   p.journal->add_listener([&s = *p.shared](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!p.given.by_hand) p.journal->start();

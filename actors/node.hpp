@@ -12,6 +12,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
@@ -40,7 +41,7 @@ struct node_dependencies {
   std::function<void()> confirm_lead;
   // Of one shard among several
   read_elsewhere read;
-  await_replicas catch_up;
+  reference_data::reader read_references;
   std::function<void(const message_batch&)> send_to_shard;  ///< to whoever leads it; what is lost is sent again
   const storage::homes* homes = nullptr;
   /// Where faults are enabled: tells `store` whom to ask before a commit ({}: nobody), and kills this process.

@@ -18,9 +18,6 @@ namespace crema::actors {
 using read_elsewhere =
     std::function<void(collection_ref from, std::uint64_t id, std::function<void(result<std::optional<stored_row>>)> done)>;
 
-/// Calls back once, on any thread: this node's replicas of all shards have what was committed before the call; or why that is not known.
-using await_replicas = std::function<void(std::function<void(std::optional<rejection>)>)>;
-
 using std::chrono::milliseconds;
 
 struct bulkhead_settings {

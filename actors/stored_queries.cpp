@@ -5,22 +5,19 @@
 
 namespace crema::actors {
 
-const resource_declaration& stored_queries::resource_of(collection_ref c) const {
-  return c.view ? system_.views[c.index].resource : *system_.contexts[c.index].resource;
-}
-
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
-  return query([&](const auto& now) { return storage::read_row(now, *resource_of(from).row, from, id); });
+  return query([&](const auto& now) { return storage::read_row(now, *resource_of(system_, from).row, from, id); });
 }
 
 result<page> stored_queries::list(collection_ref from, const page_request& request) const {
-  return query([&](const auto& now) { return storage::list_rows(now, resource_of(from), from, request, sort_rows_max_); });
+  return query([&](const auto& now) { return storage::list_rows(now, resource_of(system_, from), from, request, sort_rows_max_); });
 }
 
 result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
   return query([&](const auto& now) {
-    return storage::find_in_any_spelling(now, system_.formats, resource_of(from), from, finder, arguments, request, sort_rows_max_);
+    return storage::find_in_any_spelling(now, system_.formats, resource_of(system_, from), from, finder, arguments, request,
+                                         sort_rows_max_);
   });
 }
 

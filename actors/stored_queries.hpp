@@ -39,8 +39,6 @@ class stored_queries {
   }
 
  private:
-  const resource_declaration& resource_of(collection_ref c) const;
-
   const system_declaration& system_;
   const type_catalog types_;
   const storage::store& store_;

@@ -271,6 +271,10 @@ void bind_http(const binder& bind, http::server_settings& s) {
                          "How long browsers remember to come by https only (Strict-Transport-Security). 0: they are not told.")
                      .in("s"));
   bind(s.threads, integer("http.threads", 0, 1024, "Threads that serve connections. 0: as many as the machine has cores."));
+  bind(s.remote_query_threads,
+       integer("http.remoteQueryThreads", 1, 1024,
+               "So many pages, finders and event streams may wait for shards on other nodes at the same time (cluster.replicas). Further "
+               "ones wait for their turn."));
   bind(s.connections_max,
        integer("http.connectionsMax", 1, 1000000, "Connections open at the same time. Above it, new ones are closed at once."));
   bind(s.body_bytes_max, integer("http.bodyBytesMax", kib, 64 * mib, "A longer body is refused (413).").in("bytes"));
@@ -434,6 +438,9 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        integer("cluster.shards", 1, 64,
                "In how many shards the data are, each with a leader of its own, so that several nodes carry out changes. The same for "
                "all nodes, from the beginning; crema restore --shards changes it."));
+  bind(s.replicas, integer("cluster.replicas", 0, 64,
+                           "So many nodes have a copy of each shard: 3 survive the loss of any one node, 5 of any two. Further nodes then "
+                           "carry more orders. 0: each node has all the data. The same for all nodes."));
   bind(s.join, list("cluster.join",
                     "Where the cluster's nodes listen (cluster.listen), the same for all of them; this one may be in it. A cluster begins "
                     "once all of "
@@ -649,6 +656,10 @@ registry runtime_settings() {
   r.require([](const values& v) -> std::optional<std::string> {
     if (v.get_list("cluster.join").empty() || !v.get_text("cluster.node").empty()) return std::nullopt;
     return "cluster.join is set, but cluster.node is not: a node of a cluster needs a name, so give it one with --node";
+  });
+  r.require([](const values& v) -> std::optional<std::string> {
+    if (v.get_int("cluster.replicas") == 0 || v.get_int("cluster.shards") > 1) return std::nullopt;
+    return "cluster.replicas is set, but the data are in one shard, so further nodes would have nothing to do: set cluster.shards, too";
   });
   r.require([](const values& v) { return ca_file_in_vain(v, "notify.webhookCaFile", "notify.webhookUrl"); });
   r.require([](const values& v) { return ca_file_in_vain(v, "trace.otlp.caFile", "trace.otlp.url"); });

@@ -287,6 +287,12 @@ void engine::drain(std::function<void()> done) {
 }
 
 // On the first loop, which owns drain_timer_.
+net::thread_pool& engine::pool_for(const front_door& door) {
+  if (!door.queries_wait({})) return *slow;
+  std::call_once(began_to_wait_, [this] { waiting_.emplace(settings.remote_query_threads); });
+  return waiting_ ? *waiting_ : *slow;
+}
+
 void engine::finish_drain() {
   std::function<void()> done;
   {
@@ -301,6 +307,8 @@ void engine::stop() {
   if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().thread.joinable()) return;
   systems.answer_other_nodes({});
   slow->join();
+  std::call_once(began_to_wait_, [] {});
+  if (waiting_) waiting_->join();
   std::promise<void> told;
   net::post(acceptor_->get_executor(), [this, &told] {
     boost::system::error_code ec;

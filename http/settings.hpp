@@ -18,6 +18,7 @@ struct server_settings {
   // ---- where
   std::string listen = "127.0.0.1:8080";     ///< a numeric address or localhost; port 0: any free one, which server::port() tells
   unsigned threads = 0;                      ///< io threads; 0: one a core
+  unsigned remote_query_threads = 16;        ///< that wait for other nodes
   std::vector<std::string> trusted_proxies;  ///< "10.0.0.0/8", "::1": whose X-Forwarded-* and Forwarded are believed
 
   // ---- TLS; without a certificate the door is in plain text

@@ -120,6 +120,7 @@ file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test
 crema_pytest(contract 600 ${contracts})
 crema_pytest(contract:cluster 600 ${contracts} --cluster restarting)
 crema_pytest(contract:shards 600 ${contracts} --cluster steady --shards 3)
+crema_pytest(contract:replicas 600 ${contracts} --cluster steady --shards 3 --replicas 2)
 crema_pytest(drills 600)
 crema_pytest(containers 600)
 crema_pytest(packages 600)

@@ -49,6 +49,8 @@ shards=$nodes
 [[ -f $data/n1/data.mdb ]] && shards=1
 [[ -d $data/n1/shard-0 ]] && shards=$(find "$data/n1" -maxdepth 1 -name 'shard-*' | wc -l)
 [[ " ${arguments[*]} " == *" cluster.shards="* ]] || arguments+=(--set "cluster.shards=$shards")
+# Three copies of each, however many nodes there are.
+((nodes <= 3 || shards == 1)) || [[ " ${arguments[*]} " =~ \ cluster\.(replicas=|shards=1\ ) ]] || arguments+=(--set cluster.replicas=3)
 
 # run_node NUMBER: becomes that node.
 run_node() {

@@ -10,13 +10,19 @@ namespace crema::actors {
 void reference_data::renew(std::function<void(std::optional<rejection>)> then) {
   const auto asked_ms = time_.steady_ms();
   renewed_ms_ = asked_ms;
-  catch_up_([weak = weak_from_this(), asked_ms, then = std::move(then)](std::optional<rejection> why) {
-    if (const auto self = weak.lock(); self && !why) {
-      self->invalidate();  // first: who sees the new lease does not get the old rows
-      self->lease_end_ms_ = asked_ms + lease.count();
-    }
-    then(std::move(why));
+  read_others_([weak = weak_from_this(), asked_ms, then = std::move(then)](result<tables> found) {
+    if (!found) return then(std::move(found.why()));
+    if (const auto self = weak.lock()) self->begin_lease(asked_ms, std::move(*found));
+    then(std::nullopt);
   });
+}
+
+void reference_data::begin_lease(std::int64_t asked_ms, tables of_others) {
+  const std::lock_guard lock(mutex_);
+  if (asked_ms + lease.count() < lease_end_ms_) return;  // a later question was answered first
+  of_others_ = std::move(of_others);
+  invalidate();  // first: who sees the new lease does not get the old rows
+  lease_end_ms_ = asked_ms + lease.count();
 }
 
 // It is renewed half-way, so that under load nobody waits.
@@ -27,25 +33,32 @@ bool reference_data::has_lease() {
   return true;
 }
 
-reference_data::tables reference_data::load() const {
+reference_data::tables reference_data::read(const system_declaration& system, const storage::snapshot& now) {
   const page_request everything{.limit = std::numeric_limits<std::uint32_t>::max(), .sort = {}};
   tables all;
-  for (const auto& c : system_.contexts) {
+  for (const auto& c : system.contexts) {
     if (!c.is_reference_data) continue;
     auto& rows = all[c.state];
-    for (shard_id shard = 0; shard < settings_.place.shards; ++shard) {
-      auto found = storage::list_rows(*state_of_(shard).read(), *c.resource, {false, c.index}, everything, 0);
-      for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
-    }
-    std::sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+    auto found = storage::list_rows(now, *c.resource, {false, c.index}, everything, 0);
+    for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
   }
   return all;
+}
+
+void reference_data::add(tables& to, const tables& more) {
+  for (const auto& [type, those] : more) {
+    auto& rows = to[type];
+    rows.insert(rows.end(), those.begin(), those.end());
+    std::sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  }
 }
 
 std::shared_ptr<const reference_data::tables> reference_data::cached() {
   const std::lock_guard lock(mutex_);
   if (const auto generation = generation_.load(); generation != cached_generation_) {
-    cached_ = std::make_shared<const tables>(load());
+    auto all = read(system_, *own_.read());
+    add(all, of_others_);
+    cached_ = std::make_shared<const tables>(std::move(all));
     cached_generation_ = generation;
   }
   return cached_;
@@ -53,7 +66,7 @@ std::shared_ptr<const reference_data::tables> reference_data::cached() {
 
 std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
   if (!read_) {
-    leased_ = all_.catch_up_ && all_.has_lease();
+    leased_ = all_.read_others_ && all_.has_lease();
     read_ = all_.cached();
   }
   const auto found = read_->find(&state);

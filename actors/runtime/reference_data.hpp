@@ -1,7 +1,7 @@
 // The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 74).
 //
-// In one shard, a commit that changes them drops the cache before its answer leaves. With several, they are read from this node's replicas
-// under a lease, which begins when the replicas are asked to catch up. The answer to a change waits until every older lease has ended.
+// In one shard, a commit that changes them drops the cache before its answer leaves. With several, those of other shards are kept
+// under a lease, which begins when they are asked for. The answer to a change waits until every older lease has ended.
 //
 // Thread-safe.
 #pragma once
@@ -23,11 +23,17 @@ class reference_data : public std::enable_shared_from_this<reference_data> {
   /// The same on all nodes of a cluster, of any version: FROZEN.
   static constexpr milliseconds lease{200};
   using tables = std::map<const record_type*, std::vector<reference_row>>;
+  /// Calls back once, on any thread: with what all other shards had committed before the call, or why that is not known.
+  using reader = std::function<void(std::function<void(result<tables>)>)>;
 
-  /// `state_of`: what this node has of a shard. `catch_up`: empty where there is one shard.
-  reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time,
-                 std::function<const storage::store&(shard_id)> state_of, await_replicas catch_up)
-      : system_(system), settings_(settings), time_(time), state_of_(std::move(state_of)), catch_up_(std::move(catch_up)) {}
+  /// `own`: this shard's state. `read_others`: empty where there is one shard.
+  reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time, const storage::store& own,
+                 reader read_others)
+      : system_(system), settings_(settings), time_(time), own_(own), read_others_(std::move(read_others)) {}
+
+  /// What one shard has.
+  static tables read(const system_declaration& system, const storage::snapshot& now);
+  static void add(tables& to, const tables& more);
 
   /// They are read anew for the next decision.
   void invalidate() noexcept { ++generation_; }
@@ -41,7 +47,7 @@ class reference_data : public std::enable_shared_from_this<reference_data> {
     std::span<const reference_row> rows_of(const record_type& state) override;
     timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
     /// The decision has to be made again after renew(). A refusal always is: its caller may have read a change that is not answered yet.
-    bool may_be_stale(bool refused) const noexcept { return read_ && all_.catch_up_ && (refused || !leased_); }
+    bool may_be_stale(bool refused) const noexcept { return read_ && all_.read_others_ && (refused || !leased_); }
 
    private:
     reference_data& all_;
@@ -52,16 +58,17 @@ class reference_data : public std::enable_shared_from_this<reference_data> {
  private:
   bool has_lease();
   std::shared_ptr<const tables> cached();
-  tables load() const;
+  void begin_lease(std::int64_t asked_ms, tables of_others);
 
   const system_declaration& system_;
   const runtime_settings& settings_;
   const clock& time_;
-  const std::function<const storage::store&(shard_id)> state_of_;
-  const await_replicas catch_up_;
+  const storage::store& own_;
+  const reader read_others_;
   std::atomic<std::uint64_t> generation_{1};
   std::atomic<std::int64_t> lease_end_ms_{0}, renewed_ms_{0};
-  std::mutex mutex_;  // guards the two below
+  std::mutex mutex_;  // guards the three below
+  tables of_others_;
   std::uint64_t cached_generation_ = 0;
   std::shared_ptr<const tables> cached_;
 };

@@ -24,14 +24,17 @@ std::string link_of(const json& member, const std::string& asked) {
   return "DOWN for " + since + (why.empty() ? "" : ": " + why);
 }
 
-// "leads 0, 2" where there are several shards.
+// "0, 2"
+std::string shards_at(const json& member, const char* name) {
+  std::string text;
+  if (const auto some = member.find(name); some != member.end() && some->is_array())
+    for (const auto& shard : *some) text += (text.empty() ? "" : ", ") + dump_json(shard);
+  return text;
+}
+
 std::string role_of(const json& member) {
-  auto role = text_at(member, "role");
-  if (const auto leads = member.find("leads"); leads != member.end() && leads->is_array() && !leads->empty()) {
-    role = "leads";
-    for (const auto& shard : *leads) role += (role == "leads" ? " " : ", ") + dump_json(shard);
-  }
-  return role + (member.value("drained", false) ? ", drained" : "");
+  const auto leads = shards_at(member, "leads");
+  return (leads.empty() ? text_at(member, "role") : "leads " + leads) + (member.value("drained", false) ? ", drained" : "");
 }
 
 std::string gib_of(std::uint64_t bytes) {
@@ -46,12 +49,13 @@ json row_of(const json& member, const std::string& asked) {
            {"role", role_of(member)},
            {"address", text_at(member, "address")},
            {"link", link_of(member, asked)}};
+  if (member.contains("replicas")) row["shards"] = shards_at(member, "replicas");
   const bool heard = member.contains("version");
   row["version"] = text_at(member, "version");
   row["up"] = heard ? seconds(number_at(member, "upMs")) : "";
   row["load"] = heard ? std::to_string(std::lround(100 * member.value("load", 0.0))) + " %" : "";
   row["disk free"] = heard ? gib_of(number_at(member, "diskFreeBytes")) : "";
-  row["behind"] = heard ? std::to_string(number_at(member, "behind")) : "";
+  row["behind"] = member.contains("behind") ? std::to_string(number_at(member, "behind")) : "";
   return row;
 }
 
@@ -76,7 +80,9 @@ int show_cluster(const http_client& node, const screen& s) {
   json rows = json::array();
   if (const auto nodes = document->find("nodes"); nodes != document->end() && nodes->is_array())
     for (const auto& member : *nodes) rows.push_back(row_of(member, text_at(*document, "node")));
-  print_table(s.out, rows, {"node", "role", "link", "behind", "load", "disk free", "version", "up", "address"}, "It knows of no node yet.");
+  std::vector<std::string> columns{"node", "role", "link", "behind", "load", "disk free", "version", "up", "address"};
+  if (document->contains("shards")) columns.insert(columns.begin() + 2, "shards");
+  print_table(s.out, rows, columns, "It knows of no node yet.");
   return 0;
 }
 

@@ -48,13 +48,14 @@ cluster::replica_parts replica_parts_of(const std::filesystem::path& directory, 
 clustered_system::clustered_system(parts p)
     : parts_(std::move(p)),
       host_(host_parts_of()),
-      queries_(*parts_.node.system, host_.state(), parts_.runtime.sort_rows_max),
-      feed_(*parts_.node.system, host_.state(),
+      reader_(std::make_shared<cluster::shard_reader>(reader_parts_of())),
+      queries_(*parts_.node.system, *reader_, parts_.runtime.sort_rows_max),
+      feed_(*parts_.node.system, *reader_,
             [this] {
               const std::lock_guard lock(leading_mutex_);
               return actors::stored_feed::leader{leading_.lock(), leads_begun_};
             }),
-      copies_(host_.state()),
+      copies_(*reader_),
       door_(door_parts_of()) {}
 
 cluster::host_parts clustered_system::host_parts_of() {
@@ -64,6 +65,7 @@ cluster::host_parts clustered_system::host_parts_of() {
   h.owner = {parts_.cluster.name, parts_.node.system->name, parts_.cluster.node, parts_.directory / "arriving"};
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
+  h.placement = {parts_.runtime.place.shard, parts_.cluster.replicas};
   h.seed = process::random_number();
   h.replica = replica_parts_of(parts_.directory, parts_.store);
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
@@ -71,6 +73,24 @@ cluster::host_parts clustered_system::host_parts_of() {
   h.on_failure = parts_.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
   return h;
+}
+
+cluster::shard_reader::parts clustered_system::reader_parts_of() {
+  return {.replica = {*parts_.node.system, host_.state(), [this] { return host_.has_replica(); },
+                      [this](cluster::read_handler go) { host_.await_linearizable(std::move(go)); }},
+          .time = *parts_.node.time,
+          .seed = process::random_number(),
+          .node = parts_.cluster.node,
+          .leader = [this] { return door_.desk()->leader().node; },
+          .send = [this](const std::string& node, std::string message) { host_.send_to_reader(node, std::move(message)); },
+          .sort_rows_max = parts_.runtime.sort_rows_max,
+          .directory = parts_.directory / "lent"};
+}
+
+void clustered_system::spread_lead() {
+  const auto next = host_.preferred_leader();
+  if (leads() && !next.empty() && next != parts_.cluster.node)
+    host_.change_node(next, node_change::lead, [](const std::optional<rejection>&) {});
 }
 
 void clustered_system::bring(const actors::message_batch& messages) {
@@ -91,6 +111,7 @@ cluster::running_actors clustered_system::start_actors(storage::store& on, std::
   auto runtime = parts_.runtime;
   runtime.seed = process::random_number();
   auto given = parts_.node;
+  if (given.homes != nullptr) given.homes->note_highest_old(*on.read());  // so that no actor waits for another node to know it
   given.on_failure = std::move(on_failure);
   given.confirm_lead = [this] { host_.confirm_lead(); };
   std::shared_ptr<storage::store> state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, parts_.store.filter_bytes,
@@ -130,7 +151,7 @@ cluster::door_parts clustered_system::door_parts_of() {
           .reachable = [this] { return host_.reachable(); },
           .await_linearizable = [this](cluster::read_handler go) { host_.await_linearizable(std::move(go)); },
           .subscribe = [this](std::function<void()> wake) { return host_.subscribe(std::move(wake)); },
-          .history = [this] { return storage::find_history(host_.state()).value_or(""); },
+          .history = [this] { return storage::find_history(host_.state()).value_or(host_.told_history()); },
           .cluster = [this] { return host_.status(); },
           .change_node = [this](const std::string& name, node_change what, auto done) { host_.change_node(name, what, std::move(done)); },
           .takes_requests = [this] { return host_.takes_requests(); },
@@ -138,7 +159,9 @@ cluster::door_parts clustered_system::door_parts_of() {
           .faults = fault_parts_of(),
           .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
           .metrics = [this] { return parts_.node.metrics->text(); },
-          .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); }};
+          .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
+          .reader = reader_.get(),
+          .leaders_next_offset = [this] { return host_.told_next_sequence(); }};
 }
 
 }  // namespace crema::commands

@@ -37,10 +37,11 @@ class clustered_system {
   };
   /// Opens the replica, or makes it. Throws storage::storage_error, std::invalid_argument, std::runtime_error.
   explicit clustered_system(parts p);
+  ~clustered_system() { stop(); }
 
   front_door& door() noexcept { return door_; }
   feed_source& feed() noexcept { return feed_; }
-  void start() { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics); }
+  void start() { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics, reader_); }
   void stop() {
     copies_.end();
     host_.stop();
@@ -50,22 +51,19 @@ class clustered_system {
 
   // Of one shard among several
   bool leads() const { return leading() != nullptr; }
-  std::uint64_t next_offset() const { return queries_.next_offset(); }
+  std::uint64_t next_offset() const { return door_.next_offset(); }
   /// As actors::node has it, where this node leads.
   void skip_to(std::uint64_t offset) {
     if (const auto node = leading()) node->skip_to(offset);
   }
-  const storage::store& state() noexcept { return host_.state(); }
+  cluster::shard_reader& reader() noexcept { return *reader_; }
   /// Messages for this shard, to whoever leads it. What is lost is sent again.
   void bring(const actors::message_batch& messages);
   void take_receipt(const actors::batch_receipt& r) {
     if (const auto node = leading()) node->take_receipt(r);
   }
-  std::vector<std::string> nodes() const { return host_.nodes(); }
-  /// Hands the lead over, if that node can take it.
-  void let_lead(const std::string& node) {
-    host_.change_node(node, node_change::lead, [](const std::optional<rejection>&) {});
-  }
+  /// Hands the lead to the node that ought to have it, if that can take it.
+  void spread_lead();
 
  private:
   std::shared_ptr<actors::node> leading() const {
@@ -75,6 +73,7 @@ class clustered_system {
   void on_shard_message(const std::string& from, std::string_view message);
   cluster::running_actors start_actors(storage::store& on, std::function<void(const std::string& why)> on_failure);
   cluster::host_parts host_parts_of();
+  cluster::shard_reader::parts reader_parts_of();
   cluster::door_parts door_parts_of();
   cluster::node_faults::parts fault_parts_of();
 
@@ -83,6 +82,7 @@ class clustered_system {
   std::weak_ptr<actors::node> leading_;  // while this node leads
   std::uint64_t leads_begun_ = 0;
   cluster::shard_host host_;
+  const std::shared_ptr<cluster::shard_reader> reader_;
   const actors::stored_queries queries_;
   actors::stored_feed feed_;
   actors::backups copies_;

@@ -54,6 +54,16 @@ text_formats formats_to_restore(const system_declaration& system, const config::
   return {};
 }
 
+bool lacks_replica(const std::filesystem::path& shard) { return std::filesystem::exists(shard / storage::no_replica_file_name); }
+
+std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& directory) {
+  auto all = storage::shard_directories(directory);
+  if (const auto missing = std::find_if(all.begin(), all.end(), lacks_replica); missing != all.end())
+    storage::refuse_format(missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
+                           missing->filename().string() + " of such a node in its place, while that node is stopped; or take a backup.");
+  return all;
+}
+
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, bool yes) {
   options.state.must_exist = true;
@@ -101,8 +111,8 @@ int verify(const cli::verify_options& options) {
   int result = cli::ok;
   const auto all = storage::shard_directories(options.settings.get_text("data.directory"));
   for (const auto& shard : all) {
-    if (all.size() > 1 && !options.json) std::cout << shard.filename().string() << ": ";
-    result = std::max(result, verify(options, shard));
+    if (all.size() > 1 && !options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
+    if (!lacks_replica(shard)) result = std::max(result, verify(options, shard));
   }
   return result;
 }
@@ -112,7 +122,7 @@ int restore(const cli::restore_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
-  for (const auto& shard : storage::shard_directories(options.backup)) {
+  for (const auto& shard : all_shards_in(options.backup)) {
     storage::require_readable(shard, target);
     from.push_back(storage::open_node_store(shard, to_read(store_options_of(options.settings))));
   }
@@ -158,7 +168,7 @@ int recover(const cli::recover_options& options) {
   }
   auto store = store_options_of(options.settings);
   store.state.must_exist = true;
-  for (const auto& shard : storage::shard_directories(directory)) cluster::make_only_member(replica_parts_of(shard, store));
+  for (const auto& shard : all_shards_in(directory)) cluster::make_only_member(replica_parts_of(shard, store));
   std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n";
   return cli::ok;
 }

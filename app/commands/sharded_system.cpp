@@ -18,19 +18,19 @@ using namespace std::chrono_literals;
 
 constexpr auto spread_every = 2s;
 constexpr auto cut_limit = 10s;
+constexpr auto learn_again_after = 100ms;
 constexpr auto keep_up_every = 20ms;  // an event is told so much later where other shards have nothing to tell
 
 }  // namespace
 
-sharded_system::sharded_system(clustered_system::parts p)
-    : node_(p.cluster.node), lock_((storage::make_private_directories(p.directory), p.directory)) {
+sharded_system::sharded_system(clustered_system::parts p) : lock_((storage::make_private_directories(p.directory), p.directory)) {
   const auto& system = *p.node.system;
   const auto shards = p.cluster.shards;
   if (const auto why = system.why_not_in_shards(); !why.empty()) throw std::invalid_argument("cluster.shards: " + why);
   const auto name = p.cluster.name + " with " + std::to_string(shards) + " shards";  // who has another number of them is refused
   const cluster::link_owner owner{name, system.name, p.cluster.node, p.directory / "arriving"};
   links_ = std::make_shared<cluster::shared_links>(p.cluster.links, owner, shards);
-  homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].state(); }, shards,
+  homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards,
                                             system.contexts.size());
   std::vector<front_door*> doors;
   for (shard_id shard = 0; shard < shards; ++shard) {
@@ -40,15 +40,8 @@ sharded_system::sharded_system(clustered_system::parts p)
     of_shard.runtime.place = {shard, shards};
     of_shard.store.log.new_log_id = process::random_number();
     of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
-    of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) {
-      door_->await_linearizable_of(id, [this, from, id, done = std::move(done)](std::optional<rejection> why) {
-        if (why)
-          done(std::move(*why));
-        else
-          done(door_->get(from, id));
-      });
-    };
-    of_shard.node.catch_up = [this](auto go) { door_->await_linearizable(std::move(go)); };
+    of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { door_->fetch(from, id, std::move(done)); };
+    of_shard.node.read_references = [this, shard](auto done) { read_references(shard, std::move(done)); };
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.homes = homes_.get();
     of_shard.node.copy = p.make_copy({shard, shards});
@@ -60,7 +53,7 @@ sharded_system::sharded_system(clustered_system::parts p)
   }
   door_ = std::make_unique<cluster::sharded_door>(
       std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(), [this](auto go) { await_cut(std::move(go)); },
-      [this](auto go) { outlast_leases(std::move(go)); });
+      [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0);
 }
 
 void sharded_system::start() {
@@ -74,12 +67,16 @@ void sharded_system::start() {
       woken_.notify_one();
     }));
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+  // Also where this node has every shard: a leader with another setting may take one away.
+  learning_ = std::jthread([this](const std::stop_token& stop) { learn_homes(stop); });
 }
 
 void sharded_system::stop() {
   thread_ = {};
   wakes_.clear();
+  learning_.request_stop();
   for (auto& s : shards_) s.stop();
+  learning_ = {};
 }
 
 void sharded_system::cancel_backups() {
@@ -103,7 +100,7 @@ void sharded_system::run(const std::stop_token& stop) {
     look_at_cuts();
     release_answers();
     if (std::chrono::steady_clock::now() < spread_at) continue;
-    spread_leaders();
+    for (auto& s : shards_) s.spread_lead();
     spread_at = std::chrono::steady_clock::now() + spread_every;
   }
 }
@@ -170,14 +167,41 @@ void sharded_system::release_answers() {
   for (const auto& go : due) go();
 }
 
-// Each shard has a node of its own where there are enough, so that all of them carry out changes.
-void sharded_system::spread_leaders() {
-  for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
-    if (!shards_[shard].leads()) continue;
-    auto nodes = shards_[shard].nodes();
-    std::sort(nodes.begin(), nodes.end());
-    const auto& next = nodes.empty() ? node_ : nodes[shard % nodes.size()];
-    if (next != node_) shards_[shard].let_lead(next);
+// Each try begins with another shard, as one that answers is enough where no number is old.
+void sharded_system::learn_homes(const std::stop_token& stop) {
+  for (shard_id first = 0; !stop.stop_requested(); first = (first + 1) % static_cast<shard_id>(shards_.size())) {
+    try {
+      return homes_->learn(first, [this](shard_id s) { return shards_[s].reader().old_numbers(); });
+    } catch (const query_refused&) {  // no shard has a leader yet, as readiness and the status say
+    } catch (const std::exception& e) {
+      telemetry::log(telemetry::level::error, "a shard's old numbers cannot be read", {{"what", e.what()}});
+    }
+    std::mutex nothing;
+    std::unique_lock lock(nothing);
+    std::condition_variable_any().wait_for(lock, stop, learn_again_after, [] { return false; });
+  }
+}
+
+void sharded_system::read_references(shard_id but, std::function<void(result<actors::reference_data::tables>)> done) {
+  struct gathering {
+    std::mutex mutex;
+    std::size_t open = 0;
+    result<actors::reference_data::tables> all{actors::reference_data::tables()};
+  };
+  const auto so_far = std::make_shared<gathering>();
+  so_far->open = shards_.size() - 1;
+  for (shard_id shard = 0; shard < shards_.size(); ++shard) {
+    if (shard == but) continue;
+    shards_[shard].reader().fetch_references([so_far, done](result<actors::reference_data::tables> part) {
+      std::unique_lock lock(so_far->mutex);
+      if (!part)
+        so_far->all = std::move(part);
+      else if (so_far->all)
+        actors::reference_data::add(*so_far->all, *part);
+      if (--so_far->open > 0) return;
+      lock.unlock();
+      done(std::move(so_far->all));
+    });
   }
 }
 

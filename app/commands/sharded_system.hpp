@@ -1,4 +1,5 @@
-// One system as a node of a cluster serves it whose data are in several shards: a replica of each, and the actors of those that it leads.
+// One system as a node of a cluster serves it whose data are in several shards: replicas of some or all, and the actors of those
+// that it leads.
 #pragma once
 
 #include <chrono>
@@ -42,9 +43,9 @@ class sharded_system {
   void look_at_cuts();
   void outlast_leases(std::function<void()> go);
   void release_answers();
-  void spread_leaders();
+  void learn_homes(const std::stop_token& stop);
+  void read_references(shard_id but, std::function<void(result<actors::reference_data::tables>)> done);
 
-  const std::string node_;
   const storage::directory_lock lock_;      // of all shards' directories; its file names this process
   std::deque<telemetry::metrics> metrics_;  // by shard
   std::shared_ptr<cluster::shared_links> links_;
@@ -62,7 +63,7 @@ class sharded_system {
   std::vector<cut> cuts_;                                                                             // for which somebody waits
   std::deque<std::pair<std::chrono::steady_clock::time_point, std::function<void()>>> held_answers_;  // until then; in order
   std::vector<std::unique_ptr<subscription>> wakes_;
-  std::jthread thread_;
+  std::jthread thread_, learning_;
 };
 
 }  // namespace crema::commands

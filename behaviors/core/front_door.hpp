@@ -26,6 +26,10 @@
 
 namespace crema {
 
+inline const resource_declaration& resource_of(const system_declaration& system, collection_ref c) {
+  return c.view ? system.views[c.index].resource : *system.contexts[c.index].resource;
+}
+
 struct command_request {
   std::uint16_t context = 0;
   std::optional<std::uint64_t> id;  ///< absent: a new aggregate gets a number
@@ -45,6 +49,9 @@ struct command_answer {
 
 /// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.
 using answer_handler = std::function<void(command_answer)>;
+
+/// A row, that there is none, or why neither is known. Called once, on any thread. Must not block or throw.
+using row_handler = std::function<void(result<std::optional<stored_row>>)>;
 
 /// Thrown by a query that was ended, as it took too long: what would have come is not known, and it may be asked again.
 class query_refused : public std::runtime_error {
@@ -93,6 +100,11 @@ class front_door {
   virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
     await_linearizable(std::move(go));
   }
+
+  /// Queries ask other nodes and wait for them, so they are not for an io thread. `id`: those for what belongs to this number.
+  virtual bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept { return false; }
+  /// await_linearizable_of() and get() in one, and nobody waits.
+  virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id)); }
 
   /// For how long queries may lack what others were told, at the most.
   virtual std::int64_t lag_ms() const noexcept { return 0; }

@@ -28,6 +28,8 @@ class other_nodes {
 
   /// The actors run on another node, or on none.
   virtual bool lead() const = 0;
+  /// This node knows who leads.
+  virtual bool has_leader() const { return true; }
   /// `done` is called once, on any thread. Refused: nobody leads, or the answer was lost, and whether it was carried out is not known.
   virtual void ask_leader(const node_request& asked, node_answers done) = 0;
   /// Of all others that can be reached. Who does not answer in time is left out.

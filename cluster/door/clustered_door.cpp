@@ -13,6 +13,12 @@ clustered_door::clustered_door(door_parts parts)
 
 void clustered_door::ask(command_request request, answer_handler on_answer) { desk_->ask(std::move(request), std::move(on_answer)); }
 
+// Who follows is woken once the leader tells of more.
+event_page clustered_door::events(const event_query& query) const {
+  if (is_elsewhere() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
+  return parts_.queries.events(query);
+}
+
 std::string_view clustered_door::history() const noexcept {
   const std::lock_guard lock(history_mutex_);
   if (history_.empty()) history_ = parts_.history();
@@ -34,11 +40,12 @@ std::shared_ptr<front_door> clustered_door::leader_here() const {
   return here;
 }
 
-// It can serve, by itself or by another.
+// It can serve, by itself or by another. While the lead moves, requests wait for the next leader: that is so at all nodes, and no reason
+// to go to another one.
 bool clustered_door::ready() const noexcept {
   if (!parts_.takes_requests()) return false;
   const auto leader = desk_->leader();
-  return leader.here ? leader.here->ready() : !leader.node.empty();
+  return leader.here ? leader.here->ready() : !leader.node.empty() || desk_->has_just_lost_leader();
 }
 
 bool clustered_door::live() const noexcept {

@@ -1,7 +1,8 @@
 // The front door of a system that many nodes run: any of them answers, whoever leads.
 //
 // Queries are answered here, from this node's copy of the state, once that has everything that was acknowledged before
-// (await_linearizable). Commands go to the leader: to the node that runs in this process, or over a link to the door of another one. Where
+// (await_linearizable). A node without a copy asks the leader.
+// Commands go to the leader: to the node that runs in this process, or over a link to the door of another one. Where
 // nobody leads, or the leader is lost, they wait here for the next one, up to their deadline. A command that leaves this process has a key,
 // its caller's or one of its own: so it is carried out once, however often it is sent.
 //
@@ -23,6 +24,7 @@
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"
 #include "cluster/door/node_requests.hpp"
+#include "cluster/door/shard_reader.hpp"
 
 namespace crema::cluster {
 
@@ -49,6 +51,8 @@ struct door_parts {
   std::function<void(const backup_request& wanted, std::function<void(std::optional<rejection>)> done)> backup;  ///< of the state here
   std::function<std::string()> metrics;
   std::function<nlohmann::json(std::string_view trace_id)> traces;  ///< what this node has of them
+  shard_reader* reader = nullptr;                                   ///< on which `queries` are; null: this node always has a replica
+  std::function<std::uint64_t()> leaders_next_offset = {};          ///< as it told last, where this node has none
 };
 
 class clustered_door final : public front_door {
@@ -68,14 +72,19 @@ class clustered_door final : public front_door {
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.await_linearizable(std::move(go)); }
   std::int64_t lag_ms() const noexcept override { return parts_.lag_ms(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return parts_.queries.get(from, id); }
-  result<page> list(collection_ref from, const page_request& request) const override { return parts_.queries.list(from, request); }
+  bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept override { return is_elsewhere(); }
+  void fetch(collection_ref from, std::uint64_t id, row_handler done) override { parts_.reader->fetch(from, id, std::move(done)); }
+  result<page> list(collection_ref from, const page_request& request) const override {
+    return is_elsewhere() ? parts_.reader->ask_for({from, request}) : parts_.queries.list(from, request);
+  }
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                     const page_request& request) const override {
-    return parts_.queries.find(from, finder, arguments, request);
+    return is_elsewhere() ? parts_.reader->ask_for({from, request, &finder, arguments})
+                          : parts_.queries.find(from, finder, arguments, request);
   }
-  event_page events(const event_query& query) const override { return parts_.queries.events(query); }
+  event_page events(const event_query& query) const override;
   std::string_view history() const noexcept override;
-  std::uint64_t next_offset() const override { return parts_.queries.next_offset(); }
+  std::uint64_t next_offset() const override { return is_elsewhere() ? parts_.leaders_next_offset() : parts_.queries.next_offset(); }
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.subscribe(std::move(wake)); }
   bool ready() const noexcept override;
   bool live() const noexcept override;
@@ -96,6 +105,7 @@ class clustered_door final : public front_door {
   }
 
  private:
+  bool is_elsewhere() const noexcept { return parts_.reader != nullptr && !parts_.reader->is_here(); }
   std::shared_ptr<front_door> leader_here() const;
   rejection ask_elsewhere() const;
 

@@ -8,6 +8,7 @@ namespace crema::cluster {
 namespace {
 
 constexpr std::int64_t send_again_after_ms = 500;
+constexpr std::int64_t next_leader_within_ms = 1000;
 
 // The node that was asked has ended, or lost its term. It says whether the command may have been carried out.
 bool lost_its_leader(const command_answer& a) noexcept {
@@ -33,6 +34,11 @@ leadership command_desk::leader() const {
   return leader_;
 }
 
+bool command_desk::has_just_lost_leader() const {
+  const std::lock_guard lock(mutex_);
+  return lost_leader_ms_ && time_.steady_ms() - *lost_leader_ms_ < next_leader_within_ms;
+}
+
 void command_desk::ask(command_request request, answer_handler on_answer) {
   std::uint64_t number = 0;
   {
@@ -48,6 +54,7 @@ void command_desk::set_leader(leadership now) {
   std::vector<std::uint64_t> numbers;
   {
     const std::lock_guard lock(mutex_);
+    if (now.node.empty() && !leader_.node.empty()) lost_leader_ms_ = time_.steady_ms();
     leader_ = std::move(now);
     for (const auto& [number, w] : waiting_)
       if (!w.is_here) numbers.push_back(number);

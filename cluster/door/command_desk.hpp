@@ -39,6 +39,8 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   /// Commands that wait go there.
   void set_leader(leadership now);
   leadership leader() const;
+  /// No longer ago than a hand-over or an election takes.
+  bool has_just_lost_leader() const;
   /// The node that led here is gone, and with it whatever it did not answer.
   void node_ended();
   /// From the desk of another node. Throws decode_error.
@@ -69,6 +71,7 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   mutable std::mutex mutex_;
   actors::random_source random_;
   leadership leader_;
+  std::optional<std::int64_t> lost_leader_ms_;  // the last time
   std::unordered_map<std::uint64_t, waiting> waiting_;
   std::uint64_t numbers_;  // begins at random: an answer to a command of this node's earlier life is nobody's
 };

@@ -71,16 +71,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
 command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_answer a;
   a.replayed = (flags & is_replayed) != 0;
-  if ((flags & is_refused) != 0) {
-    const auto kind = in.byte();
-    if (kind > static_cast<std::uint8_t>(rejection_kind::outcome_unknown))
-      throw decode_error("an answer refuses for a reason that there is not");
-    a.refused.emplace();
-    a.refused->kind = static_cast<rejection_kind>(kind);
-    a.refused->detail = in.bytes();
-    a.refused->field = in.bytes();
-    a.refused->retry_after_ms = static_cast<std::int64_t>(in.varint());
-  }
+  if ((flags & is_refused) != 0) a.refused = read_rejection(in);
   if ((flags & has_row) != 0) {
     a.resource.id = in.varint();
     a.resource.version = in.varint();
@@ -89,7 +80,101 @@ command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_cata
   return a;
 }
 
+// Its first byte is its place in the variant.
+void put_scalar(std::string& out, const scalar& s) {
+  out.push_back(static_cast<char>(s.index()));
+  if (const auto* n = std::get_if<std::int64_t>(&s)) wire::put_varint(out, wire::zigzag(*n));
+  if (const auto* d = std::get_if<decimal>(&s)) wire::put_varint(out, wire::zigzag(d->whole)), wire::put_varint(out, d->millionths);
+  if (const auto* yes = std::get_if<bool>(&s)) wire::put_varint(out, *yes ? 1 : 0);
+  if (const auto* text = std::get_if<std::string_view>(&s)) wire::put_bytes(out, *text);
+}
+
+scalar read_scalar(wire::reader& in) {
+  switch (in.byte()) {
+    case 0: return {};
+    case 1: return wire::unzigzag(in.varint());
+    case 2: {
+      const auto whole = wire::unzigzag(in.varint());
+      return decimal(whole, static_cast<std::uint32_t>(in.varint()));
+    }
+    case 3: return in.varint() != 0;
+    case 4: return in.bytes();
+    default: throw decode_error("a query has a value of a kind that there is not");
+  }
+}
+
+std::size_t read_below(wire::reader& in, std::size_t end) {
+  const auto n = in.varint();
+  if (n >= end) throw decode_error("a query names a collection, a finder or a field that there is not");
+  return n;
+}
+
 }  // namespace
+
+void put_rejection(std::string& out, const rejection& why) {
+  out.push_back(static_cast<char>(why.kind));
+  wire::put_bytes(out, why.detail);
+  wire::put_bytes(out, why.field);
+  wire::put_varint(out, static_cast<std::uint64_t>(std::max<std::int64_t>(0, why.retry_after_ms)));
+}
+
+rejection read_rejection(wire::reader& in) {
+  rejection why;
+  why.kind = static_cast<rejection_kind>(in.byte());
+  if (why.kind > rejection_kind::outcome_unknown) throw decode_error("an answer refuses for a reason that there is not");
+  why.detail = in.bytes();
+  why.field = in.bytes();
+  why.retry_after_ms = static_cast<std::int64_t>(in.varint());
+  return why;
+}
+
+void put_stored_row(std::string& out, const stored_row& r) {
+  for (const std::uint64_t n : {r.id, r.version, std::uint64_t{r.row.type().version}}) wire::put_varint(out, n);
+  std::string fields;
+  encode_fields(r.row.type(), r.row.data(), fields);
+  wire::put_bytes(out, fields);
+}
+
+stored_row read_stored_row(wire::reader& in, const record_type& type) {
+  stored_row r;
+  r.id = in.varint();
+  r.version = in.varint();
+  const auto written_by = static_cast<std::uint16_t>(in.varint());
+  r.row = decode_fields(type, written_by, in.bytes());
+  return r;
+}
+
+void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
+  const auto& r = q.request;
+  out.push_back(q.from.view ? '\1' : '\0');
+  wire::put_varint(out, q.from.index);
+  for (const std::uint64_t n : {r.offset, std::uint64_t{r.limit}, r.after, r.scan_limit, r.sort.size()}) wire::put_varint(out, n);
+  for (const auto& key : r.sort) wire::put_varint(out, 2 * (key.field ? *key.field + 1 : 0) + (key.descending ? 1 : 0));
+  if (q.finder == nullptr) return;
+  wire::put_varint(out, static_cast<std::uint64_t>(q.finder - resource_of(system, q.from).finders.data()));
+  for (const auto& argument : q.arguments) put_scalar(out, argument);
+}
+
+page_query read_page_query(wire::reader& in, const system_declaration& system) {
+  page_query q;
+  q.from.view = in.byte() != 0;
+  q.from.index = static_cast<std::uint16_t>(read_below(in, q.from.view ? system.views.size() : system.contexts.size()));
+  if (!q.from.view && !system.contexts[q.from.index].resource) throw decode_error("a query names a context that has no collection");
+  const auto& resource = resource_of(system, q.from);
+  auto& r = q.request;
+  r.offset = in.varint();
+  r.limit = static_cast<std::uint32_t>(in.varint());
+  r.after = in.varint();
+  r.scan_limit = in.varint();
+  for (auto left = in.varint(); left > 0; --left) {
+    const auto key = read_below(in, 2 * (resource.row->fields.size() + 1));
+    r.sort.push_back({key < 2 ? std::nullopt : std::optional(key / 2 - 1), key % 2 != 0});
+  }
+  if (in.done()) return q;
+  q.finder = &resource.finders[read_below(in, resource.finders.size())];
+  while (q.arguments.size() < q.finder->fields.size()) q.arguments.push_back(read_scalar(in));
+  return q;
+}
 
 std::string encode(const forwarded_command& c) {
   const auto& r = c.request;
@@ -118,12 +203,7 @@ std::string encode(const forwarded_answer& a) {
   const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_elsewhere) | flag(refused.has_value(), is_refused) |
                                                flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row));
   auto out = begin(message_kind::answer, a.number, flags);
-  if (refused) {
-    out.push_back(static_cast<char>(refused->kind));
-    wire::put_bytes(out, refused->detail);
-    wire::put_bytes(out, refused->field);
-    wire::put_varint(out, static_cast<std::uint64_t>(std::max<std::int64_t>(0, refused->retry_after_ms)));
-  }
+  if (refused) put_rejection(out, *refused);
   if (row.row) {
     wire::put_varint(out, row.id);
     wire::put_varint(out, row.version);

@@ -35,6 +35,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
 
   // other_nodes
   bool lead() const override { return parts_.leader() != parts_.node; }
+  bool has_leader() const override { return !parts_.leader().empty(); }
   void ask_leader(const node_request& asked, node_answers done) override;
   void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) override;
   void answer_by(handler h) override;

@@ -33,6 +33,11 @@ class gathering {
   const std::function<void(std::optional<rejection>)> done_;
 };
 
+rejection still_starting() { return {rejection_kind::stopped, "This node has not reached the shards yet. Nothing was done.", {}, 1000}; }
+
+// A node that has replicas of several shards is what it is in the one where it does most.
+int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
+
 }  // namespace
 
 nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
@@ -44,14 +49,17 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
       if (std::find(problems.begin(), problems.end(), problem) == problems.end()) problems.push_back(problem);
   }
   for (auto& node : all["nodes"]) {
-    auto leads = nlohmann::json::array();
+    auto leads = nlohmann::json::array(), replicas = leads;
     for (std::size_t shard = 0; shard < shards.size(); ++shard) {
       if (shards[shard].at("leader") == node.at("node")) leads.push_back(shard);
-      for (const auto& same : shards[shard].at("nodes"))
-        if (same.at("node") == node.at("node") && same.value("behind", 0U) > node.value("behind", 0U)) node["behind"] = same.at("behind");
+      for (const auto& same : shards[shard].at("nodes")) {
+        if (same.at("node") != node.at("node")) continue;
+        if (rank_of_role(same.at("role")) > 0) replicas.push_back(shard);
+        if (rank_of_role(same.at("role")) > rank_of_role(node.at("role"))) node["role"] = same.at("role");
+        if (same.contains("behind")) node["behind"] = std::max(same.value("behind", 0U), node.value("behind", 0U));
+      }
     }
-    if (!leads.empty()) node["role"] = "leader";
-    if (leads.empty() && node.at("role") == "leader") node["role"] = "follower";
+    node["replicas"] = std::move(replicas);
     node["leads"] = std::move(leads);
   }
   all["shards"] = shards;
@@ -66,6 +74,7 @@ rejection sharded_door::of_one_shard() const {
 
 // What may live anywhere goes where its key says, so that who repeats the request finds its answer there.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
+  if (is_starting()) return on_answer({still_starting(), {}, false});
   const auto& context = system().contexts[request.context];
   if (context.is_reference_data)
     on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { outlast_leases_([=] { tell(a); }); };
@@ -86,7 +95,31 @@ std::optional<stored_row> sharded_door::get(collection_ref from, std::uint64_t i
   return row;
 }
 
+void sharded_door::fetch(collection_ref from, std::uint64_t id, row_handler done) {
+  if (is_starting()) return done(still_starting());
+  if (from.view && is_old(id)) return fetch_old(0, from, id, std::move(done));
+  (from.view ? *shards_[id % count()] : door_of(from.index, id)).fetch(from, id, std::move(done));
+}
+
+// From this shard, or one behind it.
+void sharded_door::fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done) {
+  shards_[shard]->fetch(from, id, [this, shard, from, id, done = std::move(done)](result<std::optional<stored_row>> row) {
+    row && !*row && shard + 1 < count() ? fetch_old(shard + 1, from, id, done) : done(std::move(row));
+  });
+}
+
+bool sharded_door::queries_wait(std::optional<std::uint64_t> id) const noexcept try {
+  if (is_starting()) return true;
+  if (id && !is_old(*id)) return shards_[*id % count()]->queries_wait(id);
+  return std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
+} catch (const std::exception&) { return true; }  // the query will tell why
+
+void sharded_door::await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) {
+  is_starting() || is_old(id) ? await_linearizable(std::move(go)) : shards_[id % count()]->await_linearizable(std::move(go));
+}
+
 void sharded_door::await_linearizable(std::function<void(std::optional<rejection>)> go) {
+  if (is_starting()) return go(still_starting());
   const auto all = std::make_shared<gathering>(count(), std::move(go));
   for (auto* const s : shards_) s->await_linearizable([all](std::optional<rejection> why) { all->add(std::move(why)); });
 }
@@ -156,7 +189,9 @@ event_page sharded_door::events_of(std::size_t shard, event_query query) const {
 event_page sharded_door::events(const event_query& query) const {
   if (query.context && query.id) {
     const auto home = std::find(shards_.begin(), shards_.end(), &door_of(*query.context, *query.id));
-    return events_of(static_cast<std::size_t>(home - shards_.begin()), query);
+    auto part = events_of(static_cast<std::size_t>(home - shards_.begin()), query);
+    part.next = std::max(part.next, query.from);  // never back: what came from the leader may be ahead of its news
+    return part;
   }
   event_page all;
   all.at_end = true;
@@ -198,7 +233,7 @@ std::unique_ptr<subscription> sharded_door::subscribe(std::function<void()> wake
 }
 
 bool sharded_door::ready() const noexcept {
-  return std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->ready(); });
+  return !is_starting() && std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->ready(); });
 }
 
 bool sharded_door::live() const noexcept {

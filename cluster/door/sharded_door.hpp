@@ -25,13 +25,15 @@ class sharded_door final : public front_door {
   /// `shards`: their doors, which outlive this one. `rows_max`: so many of each shard are looked at for one page. `seed`: random. `homes`:
   /// null where each number says where it lives. `await_cut`: calls back once what the shards have here begins with one moment of all.
   /// `outlast_leases`: calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
+  /// `learns_homes`: it refuses requests until `homes` has learnt.
   sharded_door(
       std::vector<front_door*> shards, std::uint64_t rows_max, std::uint64_t seed, const storage::homes* homes = nullptr,
       std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {},
-      std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); })
+      std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); }, bool learns_homes = false)
       : shards_(std::move(shards)),
         rows_max_(rows_max),
         homes_(homes),
+        learns_homes_(learns_homes),
         await_cut_(std::move(await_cut)),
         outlast_leases_(std::move(outlast_leases)),
         random_(seed) {}
@@ -44,9 +46,9 @@ class sharded_door final : public front_door {
   void ask(command_request request, answer_handler on_answer) override;
   bool may_lag() const noexcept override { return true; }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override;
-  void await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) override {
-    is_old(id) ? await_linearizable(std::move(go)) : shards_[id % count()]->await_linearizable(std::move(go));
-  }
+  void await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) override;
+  bool queries_wait(std::optional<std::uint64_t> id) const noexcept override;
+  void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
   other_nodes* others() const noexcept override { return shards_.front()->others(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
@@ -83,6 +85,8 @@ class sharded_door final : public front_door {
   }
   /// Its number may say nothing, whatever it is the number of.
   bool is_old(std::uint64_t id) const;
+  bool is_starting() const noexcept { return learns_homes_ && !homes_->has_learnt(); }
+  void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
   rejection of_one_shard() const;
   template <class Ask>
   result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;
@@ -91,6 +95,7 @@ class sharded_door final : public front_door {
   const std::vector<front_door*> shards_;
   const std::uint64_t rows_max_;
   const storage::homes* const homes_;
+  const bool learns_homes_;
   const std::function<void(std::function<void(std::optional<rejection>)>)> await_cut_;
   const std::function<void(std::function<void()>)> outlast_leases_;
   actors::random_source random_;

@@ -16,7 +16,7 @@ constexpr std::uint64_t disk_free_few = 1ULL << 30U;  // bytes
 const char* role_of(const cluster_view& v, replica_id id) {
   if (v.agreement.leader == id) return "leader";
   if (has(v.who.voters, id)) return "follower";
-  return has(v.who.learners, id) ? "learner" : "removed";
+  return has(v.who.learners, id) ? "learner" : v.replicas != 0 ? "none" : "removed";
 }
 
 bool is_reached(const cluster_view& v, const std::string& node) {
@@ -41,7 +41,7 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
     node["upMs"] = r->second.up_ms;
     node["load"] = static_cast<double>(r->second.load_permille) / 1000;
     node["diskFreeBytes"] = r->second.disk_free_bytes;
-    node["behind"] = behind(v, r->second);
+    if (is_member(v.who, row.replica)) node["behind"] = behind(v, r->second);
   }
   return node;
 }
@@ -66,7 +66,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     const auto r = v.reports.find(name);
     if (r == v.reports.end()) continue;
     versions.insert(r->second.version);
-    if (behind(v, r->second) > behind_much)
+    if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
       problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind, and catches up.");
     if (!r->second.has_room)
       problems.push_back(name + " has no room for changes on its disk, and leads only where no other node can. Make room on it.");

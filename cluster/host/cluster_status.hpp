@@ -19,6 +19,7 @@ struct cluster_view {
   consensus_status agreement;
   std::uint64_t applied = 0;  ///< how far the state here has come
   members who;
+  std::uint32_t replicas = 0;  ///< that there are to be; 0: one on each node
   node_rows nodes;
   std::set<std::string> drained;
   std::map<std::string, node_report> reports;  ///< the latest of each; none of a node that was not heard of lately

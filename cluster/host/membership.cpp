@@ -53,12 +53,44 @@ bool membership::consider(replica& leader, const announcement& a, time now) {
   const auto nodes = read_nodes(*leader.state().read());
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
-  if (old != a.row.replica && is_running(old, now)) return warn_of_namesake(a, heard_.at(old), now), true;
+  const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
+  if (old != a.row.replica && !has_moved && is_running(old, now)) return warn_of_namesake(a, heard_.at(old), now), true;
   // Only members are given a state, so it was one.
   if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
-  if (known == nodes.end() || !(known->second == a.row)) leader.propose(put_node(a.name, a.row), [](proposal_result) {});
-  add_or_promote(leader, a, nodes);
+  if (known == nodes.end() || !(known->second == a.row)) {
+    auto changes = put_node(a.name, a.row);
+    for (const auto& [name, row] : nodes)
+      if (name != a.name && row.replica == a.row.replica) changes += erase_node(name);  // its directory was given to this node
+    leader.propose(changes, [](proposal_result) {});
+  }
+  if (placement_.replicas == 0 || (known != nodes.end() && has(placed(leader), old))) add_or_promote(leader, a, nodes);
+  if (placement_.replicas != 0 && !is_member(leader.who(), a.row.replica)) hear(a.row.replica, now);  // Raft does not talk to it
   return true;
+}
+
+std::vector<replica_id> membership::placed(const replica& leader) const {
+  const auto state = leader.state().read();
+  const auto nodes = read_nodes(*state);
+  std::vector<replica_id> ids;
+  for (const auto& name : placement_.among(nodes, read_drained(*state))) ids.push_back(nodes.at(name).replica);
+  return ids;
+}
+
+// The leader's own goes once another one leads.
+void membership::retire_replica(replica& here, time now) const {
+  if (placement_.replicas == 0 || !here.is_ready_to_lead()) return;
+  const auto wanted = placed(here);
+  const auto& who = here.who();
+  const auto works = [&](replica_id id) { return has(who.voters, id) && (id == here.id() || is_running(id, now)); };
+  const bool are_enough = !wanted.empty() && std::all_of(wanted.begin(), wanted.end(), works);
+  const auto nodes = read_nodes(*here.state().read());
+  auto spare = who.learners;
+  for (const auto id : who.voters) {
+    const bool is_lost = std::none_of(nodes.begin(), nodes.end(), [&](const auto& n) { return n.second.replica == id; });  // with its disk
+    if (are_enough || is_lost) spare.push_back(id);
+  }
+  std::erase_if(spare, [&](replica_id id) { return id == here.id() || has(wanted, id); });
+  if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
 }
 
 // Most often the old one has just ended, and this one takes its place in a moment.
@@ -127,6 +159,7 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   const auto id = found->second.replica;
   if (read_drained(*state).contains(name))
     return rejection::conflict("The node '" + name + "' is drained; 'crema cluster add " + name + "' lets it do its part again.");
+  if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
   if (without_room_.contains(name))

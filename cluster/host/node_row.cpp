@@ -112,6 +112,40 @@ renewal decode_renewal(std::string_view message) {
   return {who, in.done() ? renewal::reason::differs : static_cast<renewal::reason>(in.byte())};  // earlier versions end here
 }
 
+std::string encode(const shard_news& n) {
+  std::string out;
+  for (const auto number : {n.cluster, n.term, n.applied, n.next_sequence, n.leader}) wire::put_varint(out, number);
+  wire::put_bytes(out, n.history);
+  for (const auto* some : {&n.who.voters, &n.who.learners}) {
+    wire::put_varint(out, some->size());
+    for (const auto id : *some) wire::put_fixed64(out, id);
+  }
+  wire::put_varint(out, n.nodes.size());
+  for (const auto& [name, row] : n.nodes) {
+    wire::put_bytes(out, name);
+    put_row(out, row);
+    out.push_back(n.drained.contains(name) ? '\1' : '\0');
+  }
+  wire::put_varint(out, n.replicas);
+  return out;
+}
+
+shard_news decode_news(std::string_view message) {
+  wire::reader in(message);
+  shard_news n;
+  for (auto* number : {&n.cluster, &n.term, &n.applied, &n.next_sequence, &n.leader}) *number = in.varint();
+  n.history = in.bytes();
+  for (auto* some : {&n.who.voters, &n.who.learners})
+    for (auto left = in.varint(); left > 0; --left) some->push_back(in.fixed64());
+  for (auto left = in.varint(); left > 0; --left) {
+    const std::string name(in.bytes());
+    n.nodes[name] = read_row(in);
+    if (in.byte() != 0) n.drained.insert(name);
+  }
+  n.replicas = static_cast<std::uint32_t>(in.varint());
+  return n;
+}
+
 std::string encode(const envelope& e) {
   std::string out;
   put_row(out, e.from);

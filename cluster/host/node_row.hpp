@@ -61,13 +61,28 @@ founding_message decode_founding(std::string_view message);
 struct renewal {
   enum class reason : std::uint8_t {
     differs,  ///< its data are not those of the majority
-    removed   ///< it is no member any more
+    removed,  ///< its node is not in the cluster any more
+    moved     ///< another node has a replica in its place
   };          // FROZEN
   replica_id who = 0;
   reason why = reason::differs;
 };
 std::string encode(const renewal& r);
 renewal decode_renewal(std::string_view message);
+
+/// A leader to the nodes that have no replica of its shard: what they would know by one.
+struct shard_news {
+  std::uint64_t cluster = 0, term = 0, applied = 0;
+  std::uint64_t next_sequence = 0;  ///< of the journal
+  replica_id leader = 0;
+  std::string history;
+  members who;  ///< voters and learners
+  node_rows nodes;
+  std::set<std::string> drained;
+  std::uint32_t replicas = 0;  ///< that the leader wants. Nodes differ in that while the setting is changed
+};
+std::string encode(const shard_news& n);
+shard_news decode_news(std::string_view message);
 
 /// A message of Raft's, with who sends it: a replica that begins knows nobody.
 struct envelope {

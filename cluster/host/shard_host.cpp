@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <fstream>
 #include <future>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -50,7 +51,8 @@ std::int64_t since_boot_ms() noexcept {
 
 }  // namespace
 
-shard_host::shard_host(host_parts parts) : parts_(std::move(parts)), reads_(parts_.seed), self_(parts_.version, parts_.replica.directory) {
+shard_host::shard_host(host_parts parts)
+    : parts_(std::move(parts)), reads_(parts_.seed), members_(parts_.placement), self_(parts_.version, parts_.replica.directory) {
   shown_.cluster = parts_.owner.cluster;
   shown_.node = parts_.owner.node;
   auto& r = parts_.replica;
@@ -62,6 +64,7 @@ shard_host::shard_host(host_parts parts) : parts_(std::move(parts)), reads_(part
     reads_.answer(s.read, s.index);
   };
   r.on_applied = [this](std::string_view changes) {
+    applied_ = replica_->applied();
     if (!asks_for_digest(changes)) return;
     if (replica_->agreement().status().committed > replica_->applied() + 100) return;  // it catches up: nobody waits for this digest
     const auto now = replica_->state().read();
@@ -84,31 +87,36 @@ shard_host::~shard_host() {
 
 void shard_host::open() {
   auto& r = parts_.replica;
+  std::filesystem::remove_all(r.directory / "moved");  // where renew() did not get to its end
+  std::ifstream(r.directory / storage::no_replica_file_name) >> noted_cluster_;
   try {
     replica_ = std::make_unique<replica>(r);
   } catch (const storage_error& e) {
     if (e.code() != storage_errc::format) throw;
     const bool has_data = std::filesystem::exists(r.directory / storage::data_file_name);  // of a node that stood alone
-    if (!has_data && parts_.join.empty())
+    if (!has_data && parts_.join.empty() && noted_cluster_ == 0)
       throw std::invalid_argument(
           "cluster.join is not set, and there are no data: it names the links of the nodes with which the cluster begins, or of some that "
           "have begun one. A cluster of one names itself");
     r.consensus.id = r.storage.new_log_id = parts_.seed | 1U;
-    make_replica(r, has_data && parts_.join.empty() ? members{{r.consensus.id}, {}, {}, {}} : members{});
+    make_replica(r, has_data && parts_.join.empty() && noted_cluster_ == 0 ? members{{r.consensus.id}, {}, {}, {}} : members{});
     replica_ = std::make_unique<replica>(r);
   }
   own_.replica = replica_->id();
-  if (replica_->cluster() == 0) founding_.emplace(parts_.owner.node, parts_.join);
+  if (cluster_id() == 0) founding_.emplace(parts_.owner.node, parts_.join);
+  look_at_replica();
 }
 
 void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_requests> requests, std::shared_ptr<node_faults> faults,
-                       telemetry::metrics& metrics) {
+                       telemetry::metrics& metrics, std::shared_ptr<shard_reader> reader) {
+  reader_ = std::move(reader);
   desk_ = std::move(desk);
   requests_ = std::move(requests);
   faults_ = std::move(faults);
   metrics_ = &metrics;
   link_events events;
   events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
+    if (take_at_once(node, channel, message)) return;
     post([this, node, channel, m = std::move(message)] { on_message(node, channel, m); });
   };
   events.unreachable = [this](const std::string& node) {
@@ -121,11 +129,12 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
   events.file = [this](const std::string&, const std::filesystem::path& file) { post([this, file] { on_state(file); }); };
   links_ = parts_.connect ? parts_.connect(std::move(events)) : std::make_unique<links>(parts_.links, parts_.owner, std::move(events));
   own_.address = links_->address();
-  links_->set_cluster(replica_->cluster());
+  links_->set_cluster(cluster_id());
   for (const auto& address : parts_.join) links_->set_peer(address, address);
   shown_.nodes = read_nodes(*replica_->state().read());
   for (const auto& [name, row] : shown_.nodes) learn(name, row);
   show_metrics();
+  take_messages_at_once(true);
   lead_thread_ = std::thread([this] { follow_lead(); });
   replica_thread_ = std::thread([this] { run(); });
 }
@@ -147,6 +156,13 @@ void shard_host::stop() {
   lock.unlock();
   changed_.notify_all();
   replica_thread_.join();
+  take_messages_at_once(false);
+  if (reader_) reader_->stop();
+}
+
+void shard_host::take_messages_at_once(bool yes) {
+  const std::lock_guard lock(at_once_mutex_);
+  takes_at_once_ = yes;
 }
 
 void shard_host::post(std::function<void()> work) {
@@ -188,9 +204,12 @@ void shard_host::run() try {
       next_tick = std::max(next_tick + tick_every, steady_clock::now());
     }
     replica_->advance();
-    reads_.advance([this](std::uint64_t n) { return ask_who_leads(n); }, replica_->applied(), steady_clock::now());
+    look_at_replica();
+    const auto applied = has_replica_ ? replica_->applied() : news_ ? news_->applied : 0;
+    reads_.advance([this](std::uint64_t n) { return ask_who_leads(n); }, applied, steady_clock::now());
     replica_->advance();
     look_around();
+    tell_news();
     if (ends_at && (!hand_over_until() || steady_clock::now() >= *ends_at)) return;
   }
 } catch (const std::exception& e) { parts_.on_failure(e.what()); }
@@ -201,6 +220,7 @@ void shard_host::tick() {
     desk_->tick();
     requests_->tick();
     faults_->tick();
+    if (reader_) reader_->tick();
   }
   if (founding_ && ticks_ % 2 == 0) seek_cluster();
   if (ticks_ % 4 == 0) announce();
@@ -218,15 +238,17 @@ void shard_host::report() {
   const auto own = self_.make(replica_->applied(), hashed_.digest, replica_->state().has_room());
   members_.note_room(parts_.owner.node, own.has_room);
   const auto message = encode(own);
-  for (const auto& [name, address] : addresses_) (void)links_->send(name, report_channel, message);
+  if (!news_ || parts_.placement.shard == 0 || replica_->applied() != 0)  // else it has nothing to add to what the first shard tells
+    for (const auto& [name, address] : addresses_) (void)links_->send(name, report_channel, message);
   const std::lock_guard lock(shown_mutex_);
   reports_[parts_.owner.node] = {own, steady_clock::now()};
 }
 
 void shard_host::look_at_nodes() {
   const auto state = replica_->state().read();
-  auto nodes = read_nodes(*state);
-  auto drained = read_drained(*state);
+  auto nodes = news_ ? news_->nodes : read_nodes(*state);
+  auto drained = news_ ? news_->drained : read_drained(*state);
+  if (!hand_over_) members_.retire_replica(*replica_, steady_clock::now());
   give_up_lead(drained.contains(parts_.owner.node));
   if (parts_.remove_after > 0ms) members_.remove_silent(*replica_, parts_.join, parts_.remove_after, steady_clock::now());
   // What was known before may be old: a node that has moved says so itself, before a leader can write it down.
@@ -239,7 +261,8 @@ void shard_host::look_at_nodes() {
   };
   for (const auto& l : all)
     if (l.answers_as != l.node && (l.answers_as == parts_.owner.node || is_up(l.answers_as))) links_->remove_peer(l.node);
-  if (replica_->cluster() == 0) return;  // one that begins anew reaches the others as its old state knew them, until it has theirs
+  if (replica_->cluster() == 0 && !news_)
+    return;  // one that begins anew reaches the others as its old state knew them, until it has theirs
   const std::lock_guard lock(shown_mutex_);
   for (const auto& [name, row] : shown_.nodes)
     if (!nodes.contains(name) && addresses_.erase(name) > 0) links_->remove_peer(name);
@@ -263,23 +286,22 @@ void shard_host::give_up_lead(bool drained) {
 
 // What others see of the replica: who leads, and how far the state has come.
 void shard_host::look_around() {
-  links_->set_cluster(replica_->cluster());
-  const auto now = replica_->agreement().status();
+  links_->set_cluster(cluster_id());
+  const auto now = has_fresh_news() ? consensus_status{news_->term, news_->leader, role::follower, news_->applied, news_->applied}
+                                    : replica_->agreement().status();
+  const auto applied = news_ ? news_->applied : replica_->applied();
   bool further = false;
   {
     const std::lock_guard lock(shown_mutex_);
-    further = std::exchange(shown_.applied, replica_->applied()) != replica_->applied();
+    further = std::exchange(shown_.applied, applied) != applied;
     shown_.agreement = now;
-    shown_.who = replica_->who();
+    shown_.who = news_ ? news_->who : replica_->who();
+    shown_.replicas = news_ ? news_->replicas : parts_.placement.replicas;
   }
   if (further) listeners_.wake();
   lead_state lead{now.term, {}, replica_->is_ready_to_lead() && !hand_over_};
   lease_until_ms_ = lead.here ? lease_.until_ms(now.term) : 0;
-  const auto leader = names_.find(now.leader);
-  if (lead.here)
-    lead.node = parts_.owner.node;
-  else if (now.leader != own_.replica && leader != names_.end())
-    lead.node = leader->second;
+  lead.node = lead.here ? parts_.owner.node : leader_name();
   {
     const std::lock_guard lock(lead_mutex_);
     if (lead == lead_) return;
@@ -288,12 +310,18 @@ void shard_host::look_around() {
   lead_changed_.notify_all();
 }
 
+// Empty: none is known, or it is this one.
+std::string shard_host::leader_name() const {
+  const auto leader = names_.find(has_fresh_news() ? news_->leader : replica_->agreement().status().leader);
+  return leader == names_.end() || leader->second == parts_.owner.node ? std::string() : leader->second;
+}
+
 // A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
 bool shard_host::ask_who_leads(std::uint64_t question) {
   auto& agreement = replica_->agreement();
-  const auto leader = names_.find(agreement.status().leader);
-  if (leader != names_.end() && leader->first != own_.replica && std::exchange(last_question_, question) != question)
-    return links_->send(leader->second, read_channel, encode_read(question));
+  const auto leader = leader_name();
+  if (!leader.empty() && (std::exchange(last_question_, question) != question || !has_replica_))
+    return links_->send(leader, read_channel, encode_read(question));
   lease_.asked(question, agreement.status().term, since_boot_ms());
   return agreement.read_index(question);
 }
@@ -302,7 +330,9 @@ void shard_host::on_read(const std::string& node, std::string_view message) {
   const auto [question, index] = decode_read(message);
   if (index) return reads_.answer(question, *index);
   const auto answer = [this, node, question = question](const std::optional<rejection>& why) {
-    if (!why) (void)links_->send(node, read_channel, encode_read(question, replica_->applied()));
+    if (why) return;
+    if (!is_voter(node)) tell_news_to(node);
+    (void)links_->send(node, read_channel, encode_read(question, replica_->applied()));
   };
   if (!replica_->is_ready_to_lead()) return;  // it will ask again
   lease_wanted_ = true;
@@ -324,6 +354,31 @@ void shard_host::learn(const std::string& name, const node_row& row) {
 
 // ---- messages
 
+// On the links' thread: what needs nothing of the replica's, which may be waiting for the disk.
+bool shard_host::take_at_once(const std::string& node, std::uint32_t channel, const std::string& message) {
+  const std::lock_guard lock(at_once_mutex_);
+  if (!takes_at_once_) return false;
+  if (channel == read_channel) return answer_by_lease(node, message);
+  if (channel != desk_channel && channel != reader_channel) return false;
+  on_message(node, channel, message);
+  return true;
+}
+
+// Who gets news is answered behind them, by the replica's thread.
+bool shard_host::answer_by_lease(const std::string& node, std::string_view message) try {
+  const auto [question, index] = decode_read(message);
+  if (index || since_boot_ms() >= lease_until_ms_ || !is_voter(node)) return false;
+  lease_wanted_ = true;
+  (void)links_->send(node, read_channel, encode_read(question, applied_));
+  return true;
+} catch (const decode_error&) { return false; }
+
+bool shard_host::is_voter(const std::string& node) const {
+  const std::lock_guard lock(shown_mutex_);
+  const auto known = shown_.nodes.find(node);
+  return known != shown_.nodes.end() && has(shown_.who.voters, known->second.replica);
+}
+
 void shard_host::on_message(const std::string& node, std::uint32_t channel, const std::string& message) try {
   switch (channel) {
     case raft_channel: return on_raft(node, message, false);
@@ -336,6 +391,10 @@ void shard_host::on_message(const std::string& node, std::uint32_t channel, cons
     case fault_channel: return faults_->receive(message);
     case renewal_channel: return renew(decode_renewal(message));
     case read_channel: return on_read(node, message);
+    case news_channel: return on_news(decode_news(message));
+    case reader_channel:
+      if (reader_) reader_->receive(node, message);
+      return;
     case shard_message_channel:
       if (parts_.on_shard_message) parts_.on_shard_message(node, message);
       return;
@@ -354,7 +413,7 @@ void shard_host::on_report(const std::string& node, const node_report& r) {
 void shard_host::on_founding(const founding_message& m) {
   if (m.name == parts_.owner.node) return;
   learn(m.name, m.row);
-  if (replica_->cluster() != 0) {
+  if (cluster_id() != 0) {
     if (!m.word.knows.empty()) (void)links_->send(m.name, founding_channel, encode(founding_message{parts_.owner.node, own_, {}}));
   } else if (founding_ && m.word.knows.empty()) {
     founding_.reset();
@@ -403,6 +462,10 @@ void shard_host::send(const outgoing& o) {
 
 void shard_host::send_to_desk(const std::string& node, std::string message) { (void)links_->send(node, desk_channel, std::move(message)); }
 
+void shard_host::send_to_reader(const std::string& node, std::string message) {
+  (void)links_->send(node, reader_channel, std::move(message));
+}
+
 void shard_host::send_shard_message(const std::string& node, std::string message) {
   (void)links_->send(node, shard_message_channel, std::move(message));
 }
@@ -427,10 +490,23 @@ std::vector<std::string> shard_host::nodes() const {
   return all;
 }
 
+std::string shard_host::preferred_leader() const {
+  const std::lock_guard lock(shown_mutex_);
+  const auto placed = parts_.placement.among(shown_.nodes, shown_.drained);
+  return placed.empty() ? std::string() : placed.front();
+}
+
 bool shard_host::takes_requests() const {
   const std::lock_guard lock(shown_mutex_);
   const auto own = shown_.nodes.find(parts_.owner.node);
-  return own != shown_.nodes.end() && has(shown_.who.voters, own->second.replica) && !shown_.drained.contains(parts_.owner.node);
+  if (own == shown_.nodes.end() || shown_.drained.contains(parts_.owner.node)) return false;
+  const bool votes = has(shown_.who.voters, own->second.replica);
+  if (shown_.replicas == 0) return votes;
+  // Who restarts one node after the other waits for this. So after a start it is not ready while a shard lacks its vote.
+  const auto placed = replica_placement{parts_.placement.shard, shown_.replicas}.among(shown_.nodes, shown_.drained);
+  const bool is_missed = shown_.who.voters.size() < placed.size() && std::count(placed.begin(), placed.end(), parts_.owner.node) > 0;
+  if (own->second.address == own_.address && (votes ? has_replica_.load() : !is_missed)) has_done_its_part_ = true;
+  return has_done_its_part_;
 }
 
 // ---- what others want of the replica

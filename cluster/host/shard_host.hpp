@@ -11,6 +11,9 @@
 // Where no node has a cluster, one of them begins it (founding.hpp). A node that is no member announces itself until the leader has made it
 // one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no leader,
 // announces itself, too, and is told to come back as a new replica.
+//
+// With fewer replicas than nodes, a node may never be let in, or its replica may move away. Then its own is empty, it goes on announcing
+// itself, and the leader tells it the news of the shard (shard_news.cpp).
 #pragma once
 
 #include <atomic>
@@ -32,6 +35,7 @@
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"
 #include "cluster/door/node_requests.hpp"
+#include "cluster/door/shard_reader.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "cluster/host/founding.hpp"
 #include "cluster/host/leader_lease.hpp"
@@ -62,9 +66,10 @@ struct host_parts {
   link_owner owner;
   std::vector<std::string> join;              ///< addresses of the cluster's nodes; what founding.hpp needs, where there is nothing yet
   std::chrono::milliseconds remove_after{0};  ///< another node, once it is silent for so long; 0: never
-  replica_parts replica;                      ///< without its id, order and events
-  std::uint64_t seed = 0;                     ///< random
-  std::string version;                        ///< of this program
+  replica_placement placement;
+  replica_parts replica;   ///< without its id, order and events
+  std::uint64_t seed = 0;  ///< random
+  std::string version;     ///< of this program
   /// From another shard's leader, or to it: cluster/door/shard_messages.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: they ended by themselves, also as this node's lead did. From any thread; not while they start.
@@ -81,14 +86,20 @@ class shard_host final : public storage::commit_order {
   shard_host(const shard_host&) = delete;
   shard_host& operator=(const shard_host&) = delete;
 
-  /// What other nodes send comes to these three.
+  /// What other nodes send comes to these. `reader`: null where nobody asks this node for its data.
   void start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_requests> requests, std::shared_ptr<node_faults> faults,
-             telemetry::metrics& metrics);
+             telemetry::metrics& metrics, std::shared_ptr<shard_reader> reader = nullptr);
   /// Ends the actors, and hands the lead to another node.
   void stop();
 
   /// This node's copy of the shard's state.
   storage::store& state() noexcept { return state_; }
+  /// False: the state here is not to be read, as the shard's replicas are on other nodes.
+  bool has_replica() const noexcept { return has_replica_; }
+  /// Of the journal, and the id of its history, as the leader has told a node without a replica.
+  std::uint64_t told_next_sequence() const noexcept { return told_next_sequence_; }
+  std::string told_history() const;
+  void send_to_reader(const std::string& node, std::string message);
   void send_to_desk(const std::string& node, std::string message);
   /// False: it is lost.
   [[nodiscard]] bool send_request(const std::string& node, std::string message);
@@ -96,9 +107,12 @@ class shard_host final : public storage::commit_order {
   std::vector<std::string> reachable() const;
   /// All of the cluster.
   std::vector<std::string> nodes() const;
-  /// It has a copy, and is not drained.
+  /// Who ought to lead; empty: no node is known.
+  std::string preferred_leader() const;
+  /// It has a copy or needs none, and is not drained.
   bool takes_requests() const;
   /// Calls `go` once the state here has everything that was acknowledged before this call; or says why it cannot. Perhaps at once.
+  /// Without a replica: once the news are as new as that.
   void await_linearizable(read_handler go);
   /// For how long the state here may lack what others were told, at the most; or unknown_lag_ms.
   std::int64_t lag_ms() noexcept;
@@ -133,7 +147,9 @@ class shard_host final : public storage::commit_order {
     fault_channel,
     renewal_channel,
     shard_message_channel,
-    read_channel
+    read_channel,
+    news_channel,
+    reader_channel
   };                                                        // FROZEN: docs/formats/links.md
   static constexpr std::chrono::seconds hand_over_max{10};  // for the actors' end, and the next leader's beginning
 
@@ -150,6 +166,10 @@ class shard_host final : public storage::commit_order {
   /// `go`, and the state here was as new as that says when this was called.
   read_handler noting_age(read_handler go);
   void show_metrics();
+  bool is_voter(const std::string& node) const;
+  void take_messages_at_once(bool yes);
+  bool take_at_once(const std::string& node, std::uint32_t channel, const std::string& message);
+  bool answer_by_lease(const std::string& node, std::string_view message);
 
   // The replica's thread; what sees to members is in shard_members.cpp
   void run();
@@ -178,6 +198,17 @@ class shard_host final : public storage::commit_order {
   void send(const outgoing& o);
   void learn(const std::string& name, const node_row& row);
   void look_at_nodes();
+  std::string leader_name() const;
+
+  // For nodes without a replica: shard_news.cpp
+  shard_news own_news() const;
+  void tell_news();
+  void tell_news_to(const std::string& node);
+  void on_news(shard_news news);
+  void look_at_replica();
+  void note_no_replica();
+  std::uint64_t cluster_id() const noexcept { return replica_->cluster() != 0 ? replica_->cluster() : noted_cluster_; }
+  bool has_fresh_news() const;
 
   // The actors' thread
   void follow_lead();
@@ -188,6 +219,7 @@ class shard_host final : public storage::commit_order {
   std::shared_ptr<node_requests> requests_;
   std::shared_ptr<node_faults> faults_;
   std::unique_ptr<replica> replica_;
+  std::shared_ptr<shard_reader> reader_;
   shared_state state_;
   state_listeners listeners_;
   std::unique_ptr<link_port> links_;
@@ -199,6 +231,9 @@ class shard_host final : public storage::commit_order {
   std::deque<std::function<void()>> work_;
   std::vector<read_handler> gathered_;  // reads that will share a question
   bool stopping_ = false;
+
+  std::mutex at_once_mutex_;  // held while the links' thread works here
+  bool takes_at_once_ = false;
 
   // Of the replica's thread
   std::optional<founding> founding_;  // until it knows of a cluster
@@ -220,6 +255,10 @@ class shard_host final : public storage::commit_order {
   std::optional<hand_over> hand_over_;                 // under way: no actors run here
   std::chrono::steady_clock::time_point gives_up_at_;  // not again before
   std::uint64_t ticks_ = 0;
+  std::optional<shard_news> news_;  // the latest; none while this node has a replica
+  std::chrono::steady_clock::time_point news_came_at_, news_told_at_;
+  std::uint64_t news_told_of_ = 0;   // how far the state had come then
+  std::uint64_t noted_cluster_ = 0;  // on the disk, as one whose replicas are elsewhere; 0: there is no such note
 
   struct told {
     node_report of;
@@ -228,6 +267,8 @@ class shard_host final : public storage::commit_order {
   mutable std::mutex shown_mutex_;  // what status() shows
   cluster_view shown_;              // without links and reports
   std::map<std::string, told> reports_;
+  std::string told_history_;
+  mutable bool has_done_its_part_ = false;  // once, since it started
 
   std::mutex lead_mutex_;  // the next four
   std::condition_variable lead_changed_;
@@ -237,6 +278,9 @@ class shard_host final : public storage::commit_order {
 
   std::atomic<std::int64_t> current_at_ms_{-1};  // after boot: then the state had all that was acknowledged; -1: not since this began
   std::atomic<bool> state_age_wanted_{false};
+  std::atomic<std::uint64_t> applied_{0};  // of a leader: set before anything is acknowledged that it has
+  std::atomic<bool> has_replica_{true};
+  std::atomic<std::uint64_t> told_next_sequence_{1};
   std::atomic<std::int64_t> lease_until_ms_{0};  // after boot, of lease_
   std::atomic<bool> lease_wanted_{false};
   std::atomic<bool> has_actors_{false};        // from before they start until they have ended

@@ -23,7 +23,7 @@ constexpr auto compare_every = 2s;
 // All nodes were told of each other, or hear of each other here.
 void shard_host::seek_cluster() {
   const auto now = steady_clock::now();
-  bool there_is_one = replica_->cluster() != 0;
+  bool there_is_one = cluster_id() != 0;
   for (const auto& l : links_->state()) {
     if (!l.answers_as.empty()) founding_->meet(l.address, l.answers_as);
     there_is_one = there_is_one || l.cluster_id != 0;
@@ -58,13 +58,12 @@ void shard_host::begin_replica(const members& who) {
 void shard_host::announce() {
   const auto nodes = read_nodes(*replica_->state().read());
   const auto known = nodes.find(parts_.owner.node);
-  const bool is_voter = has(replica_->who().voters, own_.replica) && known != nodes.end() && known->second == own_;
+  const bool is_voter = has_replica_ && has(replica_->who().voters, own_.replica) && known != nodes.end() && known->second == own_;
   // One that hears of no leader may have been removed while it was away: its own copy does not tell.
   if (is_voter && replica_->agreement().status().leader != 0) return;
   const announcement a{parts_.owner.node, own_, replica_->applied()};
   if (replica_->is_ready_to_lead()) return consider(a);
-  const auto leader = names_.find(replica_->agreement().status().leader);
-  if (leader != names_.end() && links_->send(leader->second, membership_channel, encode(a))) return;
+  if (const auto leader = leader_name(); !leader.empty() && links_->send(leader, membership_channel, encode(a))) return;
   for (const auto& address : parts_.join) (void)links_->send(address, membership_channel, encode(a));
   for (const auto& [id, name] : names_) (void)links_->send(name, membership_channel, encode(a));
 }
@@ -72,15 +71,18 @@ void shard_host::announce() {
 void shard_host::consider(const announcement& a) {
   learn(a.name, a.row);
   if (!replica_->is_ready_to_lead()) {
-    const auto leader = names_.find(replica_->agreement().status().leader);
-    if (leader != names_.end() && leader->second != parts_.owner.node) (void)links_->send(leader->second, membership_channel, encode(a));
+    if (const auto leader = leader_name(); !leader.empty()) (void)links_->send(leader, membership_channel, encode(a));
     return;
   }
+  tell_news_to(a.name);
   if (members_.consider(*replica_, a, steady_clock::now())) return;
   // It will put its data aside, so this must not be the word of a leader that was replaced without knowing. A majority confirms it first.
   ask_majority([this, a](const std::optional<rejection>& why) {
     if (why || is_member(replica_->who(), a.row.replica)) return;
-    (void)links_->send(a.name, renewal_channel, encode(renewal{a.row.replica, renewal::reason::removed}));
+    const auto nodes = read_nodes(*replica_->state().read());
+    const bool has_moved = parts_.placement.replicas != 0 && nodes.contains(a.name) && nodes.at(a.name).replica == a.row.replica;
+    (void)links_->send(a.name, renewal_channel,
+                       encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
   });
 }
 
@@ -159,21 +161,26 @@ void shard_host::compare_states() {
   replica_->propose(put_piece(next), [](proposal_result) {});
 }
 
-// This replica is taken out, and comes back as a new one. What it had is kept, so that somebody can find out how it came about.
+// This replica is taken out, and comes back as a new one. Unless it has moved, what it had is kept, so that somebody can find out
+// how it came about.
 void shard_host::renew(const renewal& r) {
   if (r.who != own_.replica || replica_->agreement().status().as == role::leader) return;
   if (has_actors_) return;  // they still end, and write to the state; the leader will say it again
   const auto& directory = parts_.replica.directory;
-  const bool removed = r.why == renewal::reason::removed;
-  const auto kept = directory / (removed ? "removed" : "differing");
-  if (removed)
+  const bool removed = r.why == renewal::reason::removed, moved = r.why == renewal::reason::moved;
+  const auto kept = directory / (moved ? "moved" : removed ? "removed" : "differing");
+  if (moved)
+    telemetry::log(telemetry::level::info, "a replica has moved to another node, and its data here are deleted",
+                   {{"directory", directory.string()}});
+  else if (removed)
     telemetry::log(telemetry::level::warn,
                    "this node was removed from the cluster; it joins again with a copy of the others' data, and its own are kept aside",
                    {{"kept", kept.string()}});
   else
     telemetry::log(telemetry::level::error, "the data here are not those of the other nodes; they are kept aside, and copied anew",
                    {{"kept", kept.string()}});
-  const auto alone = state_.replacing();
+  if (moved || news_ || parts_.placement.replicas != 0) note_no_replica();
+  auto alone = state_.replacing();
   replica_.reset();
   std::filesystem::remove_all(kept);
   storage::make_private_directories(kept);
@@ -188,6 +195,9 @@ void shard_host::renew(const renewal& r) {
   hashed_ = {};
   current_at_ms_ = -1;
   begin_replica({});
+  alone.unlock();
+  if (!moved) return;
+  for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
 }
 
 }  // namespace crema::cluster

@@ -76,6 +76,8 @@ class engine : public std::enable_shared_from_this<engine> {
   trace_sampler sampler;
   request_metrics metrics;
   std::optional<net::thread_pool> slow{std::in_place, 1};
+  /// Where a query that is not for an io thread runs: there, or, if it waits for other nodes, beside others that do.
+  net::thread_pool& pool_for(const front_door& door);
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
@@ -110,6 +112,9 @@ class engine : public std::enable_shared_from_this<engine> {
   bool stopping_ = false;  // on the first loop
   std::atomic<std::uint64_t> seed_;
   std::atomic<std::size_t> refusing_{0};
+
+  std::once_flag began_to_wait_;
+  std::optional<net::thread_pool> waiting_;  // for other nodes; begins with the first need
 
   mutable std::mutex tls_mutex_;
   std::shared_ptr<net::ssl::context> tls_;

@@ -53,7 +53,12 @@ class session : public std::enable_shared_from_this<session> {
   void handle();
   bool reads_rows() const;
   void wait_until_current();
+  void fetch_row(const router::item& named);
+  bool queries_wait() const;
+  void route_reader();
   void route();
+  action find_route();
+  void take_route(action todo);
   void begin_request();
   std::optional<response> refuse_for_load();
   void carry_out(action a);

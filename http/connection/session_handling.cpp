@@ -55,11 +55,10 @@ void session::handle() {
   if (auto refused = refuse_for_load()) return write(std::move(*refused));
   if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
   local_read_lag_ms_.reset();
-  if (at_ != nullptr && at_->door.may_lag() && reads_rows()) {
-    if (request_.crema_read != "local") return wait_until_current();
-    local_read_lag_ms_ = at_->door.lag_ms();
-  }
-  route();
+  if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return route();
+  if (request_.crema_read != "local") return wait_until_current();
+  local_read_lag_ms_ = at_->door.lag_ms();
+  route_reader();
 }
 
 // Commands are decided by whoever leads, but whether their row is there for who sends them, and as it was, is looked at here.
@@ -73,6 +72,8 @@ bool session::reads_rows() const {
 void session::wait_until_current() {
   phase_ = phase::waiting;
   set_deadline_ms(engine_->settings.request_time_limit_ms);
+  const auto named = at_->routes.item_in(request_);
+  if (named && named->is_all && is_reading(request_.verb) && at_->door.queries_wait(named->id)) return fetch_row(*named);
   auto go = [weak = weak_from_this(), turn = ++turn_](std::optional<rejection> why) {
     if (const auto self = weak.lock())
       net::post(self->socket_.get_executor(), [weak, turn, why = std::move(why)] {
@@ -81,19 +82,55 @@ void session::wait_until_current() {
         if (why)
           s->answer_waiting(render(*why, s->request_));
         else
-          s->route();
+          s->route_reader();
       });
   };
-  if (const auto number = at_->routes.number_in(request_))
-    at_->door.await_linearizable_of(*number, std::move(go));
+  if (named)
+    at_->door.await_linearizable_of(named->id, std::move(go));
   else
     at_->door.await_linearizable(std::move(go));
 }
 
-void session::route() {
+void session::fetch_row(const router::item& named) {
+  at_->door.fetch(named.of, named.id, [weak = weak_from_this(), turn = ++turn_](result<std::optional<stored_row>> row) {
+    if (const auto self = weak.lock())
+      net::post(self->socket_.get_executor(), [weak, turn, row = std::move(row)]() mutable {
+        const auto s = weak.lock();
+        if (!s || turn != s->turn_ || s->phase_ != phase::waiting) return;
+        if (!row) return s->answer_waiting(render(row.why(), s->request_));
+        s->request_.fetched.emplace(std::move(*row));
+        s->route();
+      });
+  });
+}
+
+bool session::queries_wait() const {
+  const auto named = at_->routes.item_in(request_);
+  return at_->door.queries_wait(named ? std::optional(named->id) : std::nullopt);
+}
+
+// Of a request whose handler may read rows.
+void session::route_reader() {
+  if (!queries_wait()) return route();
+  phase_ = phase::waiting;
+  no_deadline();  // the request stays as it is meanwhile
+  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), turn = ++turn_] {
+    net::post(self->socket_.get_executor(), [self, turn, todo = self->find_route()]() mutable {
+      if (turn == self->turn_ && self->phase_ == phase::waiting) self->take_route(std::move(todo));
+    });
+  });
+}
+
+void session::route() { take_route(find_route()); }
+
+action session::find_route() {
   action todo;
   if (auto failed = failure_of([&] { todo = at_ != nullptr ? at_->routes.route(request_) : engine_->systems.route_above(request_); }))
-    return write(std::move(*failed));
+    return std::move(*failed);
+  return todo;
+}
+
+void session::take_route(action todo) {
   if (!todo.limits.empty()) limits_ = std::move(todo.limits);
   carry_out(std::move(todo));
 }
@@ -145,7 +182,8 @@ void session::ask(ask_plan plan) {
 }
 
 void session::run_in_background(background_plan plan) {
-  net::post(*engine_->slow, [self = shared_from_this(), turn = turn_, run = std::move(plan.run)] {
+  auto& pool = at_ != nullptr ? engine_->pool_for(at_->door) : *engine_->slow;
+  net::post(pool, [self = shared_from_this(), turn = turn_, run = std::move(plan.run)] {
     auto made = self->guarded(run);
     net::post(self->socket_.get_executor(), [self, turn, made = std::move(made)]() mutable {
       if (turn == self->turn_ && self->phase_ == phase::waiting) self->answer_waiting(std::move(made));
@@ -165,6 +203,10 @@ void session::operate(operation_plan plan) {
 
 void session::on_answer(std::uint64_t turn, const command_answer& answer) {
   if (turn != turn_ || phase_ != phase::waiting) return;  // too late: the client was told that the outcome is unknown
+  if (answer.refused && plan_->command.id && at_->door.queries_wait(plan_->command.id)) {  // to say why, its row may be read
+    no_deadline();
+    return run_in_background({[this, answer] { return at_->routes.answered(request_, *plan_, answer); }});
+  }
   answer_waiting(guarded([&] { return at_->routes.answered(request_, *plan_, answer); }));
 }
 

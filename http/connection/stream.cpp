@@ -82,7 +82,7 @@ response session::take_piece(response into, const piece_maker& next, bool& more)
 // What is one piece is an answer like any other.
 void session::answer_in_pieces(pieces_plan plan) {
   const auto pieces = std::make_shared<piece_maker>(std::move(plan.next));
-  net::post(*engine_->slow, [self = shared_from_this(), turn = turn_, pieces, head = std::move(plan.head)]() mutable {
+  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), turn = turn_, pieces, head = std::move(plan.head)]() mutable {
     bool more = false;
     auto first = self->guarded([&] { return self->take_piece(std::move(head), *pieces, more); });
     net::post(self->socket_.get_executor(), [self, turn, pieces, more, first = std::move(first)]() mutable {
@@ -100,7 +100,7 @@ void session::answer_in_pieces(pieces_plan plan) {
 
 void session::next_piece() {
   no_deadline();
-  net::post(*engine_->slow, [self = shared_from_this(), pieces = stream_->pieces] {
+  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), pieces = stream_->pieces] {
     bool more = false;
     auto made = self->guarded([&] { return self->take_piece({}, *pieces, more); });
     net::post(self->socket_.get_executor(), [self, more, made = std::move(made)]() mutable {
@@ -123,11 +123,11 @@ void session::stream_step() {
   if (stream_->plan.follow && (engine_->draining() || !at_->routes.still_knows(request_))) return write_piece(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
-  if (!chooses(query)) return stream_page(read_page(query));
-  query.scan_limit = stream_->behind ? looked_at_a_turn : looked_at_once;
-  if (!stream_->behind) return stream_page(read_page(query));
+  const bool takes_time = (chooses(query) && stream_->behind) || at_->door.queries_wait(query.context ? query.id : std::nullopt);
+  if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
+  if (!takes_time) return stream_page(read_page(query));
   no_deadline();
-  net::post(*engine_->slow, [self = shared_from_this(), query = std::move(query)] {
+  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), query = std::move(query)] {
     auto found = self->read_page(query);
     net::post(self->socket_.get_executor(), [self, found = std::move(found)]() mutable { self->stream_page(std::move(found)); });
   });

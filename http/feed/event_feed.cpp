@@ -133,9 +133,14 @@ void event_feed::count() {
   count_at_ms_ = counted_ms_ + pace_.pause_ms(false);
   bool is_whole = true;
   for (std::size_t s = 0; s < systems_.size(); ++s)
-    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
-      if (!door_of(systems_[s], shard).history().empty())  // else this node has no copy yet
-        guarded([&] { is_whole = indexes_[s][shard].count() && is_whole; });
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
+      const auto& door = door_of(systems_[s], shard);
+      auto& index = indexes_[s][shard];
+      if (door.history().empty()) continue;  // this node has no copy yet
+      // Another node is asked only for what its leader has told of: all readers would wait for one that has no leader.
+      if (door.queries_wait({}) && (!door.others()->has_leader() || door.next_offset() <= index.counted())) continue;
+      guarded([&] { is_whole = index.count() && is_whole; });
+    }
   if (is_whole) return;
   count_at_ms_ = 0;
   mailbox_->tell_of_events();

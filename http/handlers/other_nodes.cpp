@@ -68,7 +68,10 @@ void merge(json& into, const json& other, std::string_view name = {}) {
   }
 }
 
-response add_up(const std::vector<std::optional<result<node_answer>>>& answers, const request& now) {
+response add_up(std::vector<std::optional<result<node_answer>>> answers, const request& now) {
+  // What some shards have removed at an earlier try, others may still have.
+  const auto is_gone = [&](const auto& a) { return now.verb == method::remove && *a && (*a)->status == 404; };
+  if (!std::all_of(answers.begin(), answers.end(), is_gone)) std::erase_if(answers, is_gone);
   const auto as_it_came = [](const node_answer& a) { return response{a.status, content_of(a.content_type), a.body, a.headers, false}; };
   json all;
   for (const auto& a : answers) {

@@ -53,7 +53,7 @@ std::optional<problem> let_operate(const site& s, const request& r) {
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
   const auto within = scope_in(c, entry, read_right);
   if (within.nothing()) return std::nullopt;
-  auto row = s.door.get(entry.ref, id);
+  auto row = c.r.fetched ? *c.r.fetched : s.door.get(entry.ref, id);
   if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data(), s.door.system().formats))
     return std::nullopt;
   return row;

@@ -36,11 +36,14 @@ bool router::reads_data(const request& r) const {
   return target && target->segments.size() > site_.depth && table().reads_data("/" + target->segments[site_.depth]).value_or(false);
 }
 
-std::optional<std::uint64_t> router::number_in(const request& r) const {
+std::optional<router::item> router::item_in(const request& r) const {
   const auto path = r.path().substr(prefix().size());
   const auto slash = path.find('/', 1);
-  if (slash == std::string_view::npos || table().find(path.substr(1, slash - 1)) == nullptr) return std::nullopt;
-  return parse_number(path.substr(slash + 1, path.find('/', slash + 1) - slash - 1));
+  const auto* const entry = slash == std::string_view::npos ? nullptr : table().find(path.substr(1, slash - 1));
+  if (entry == nullptr) return std::nullopt;
+  const auto end = path.find('/', slash + 1);
+  const auto id = parse_number(path.substr(slash + 1, end - slash - 1));
+  return id ? std::optional(item{entry->ref, *id, end == std::string_view::npos}) : std::nullopt;
 }
 
 std::optional<problem> router::refuse_operator(const request& r) const { return let_operate(site_, r); }

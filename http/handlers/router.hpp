@@ -25,8 +25,13 @@ class router {
 
   /// As route_table has it, however the path is written.
   bool reads_data(const request& r) const;
-  /// Of "/orders/17" and what is below it: 17. Nothing: it may ask for more.
-  std::optional<std::uint64_t> number_in(const request& r) const;
+  struct item {
+    collection_ref of;
+    std::uint64_t id = 0;
+    bool is_all = false;  ///< nothing follows in the path
+  };
+  /// Of "/orders/17" and what is below it. Nothing: it may ask for more.
+  std::optional<item> item_in(const request& r) const;
   const route_table& table() const noexcept { return site_.table; }
   const std::string& prefix() const noexcept { return site_.prefix; }
   std::optional<response> lead_to_pages(const request& r) const { return site_.lead_to_pages(r); }

@@ -5,6 +5,7 @@ namespace crema::http {
 void request::clear() {
   verb = method::get;
   version = 11;
+  fetched.reset();
   for (auto* s : {&target,
                   &body,
                   &host,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "behaviors/core/field.hpp"
+#include "behaviors/core/stored.hpp"
 #include "behaviors/core/trace_context.hpp"
 
 namespace crema::http {
@@ -48,6 +49,8 @@ struct request {
   trace_context trace;
   timestamp now;
   std::int64_t ticks_ms = 0;  ///< of a clock that is never set, for what is counted by time
+  /// The row that a GET names, or that there is none, where the session has fetched it from another node.
+  std::optional<std::optional<stored_row>> fetched;
 
   // Of one that another node of the cluster passed on; a session leaves both as they are.
   bool from_node = false;  ///< its sender was let in there

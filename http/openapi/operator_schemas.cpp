@@ -124,18 +124,19 @@ json waiting_schemas() {
 }
 
 json cluster_schemas() {
-  const json member =
-      object({{"node", text}, {"address", text}, {"role", one_of({"leader", "follower", "learner", "removed"})}, {"drained", yes_or_no}},
-             {{"link", up},
-              {"linkSinceMs", number},
-              {"roundTripUs", number},
-              {"lastError", text},
-              {"version", text},
-              {"upMs", number},
-              {"load", decimal},
-              {"diskFreeBytes", number},
-              {"behind", number},
-              {"leads", list_of(number)}});
+  const json member = object(
+      {{"node", text}, {"address", text}, {"role", one_of({"leader", "follower", "learner", "removed", "none"})}, {"drained", yes_or_no}},
+      {{"link", up},
+       {"linkSinceMs", number},
+       {"roundTripUs", number},
+       {"lastError", text},
+       {"version", text},
+       {"upMs", number},
+       {"load", decimal},
+       {"diskFreeBytes", number},
+       {"behind", number},
+       {"leads", list_of(number)},
+       {"replicas", list_of(number)}});
   const json of_each = {{"status", up},
                         {"cluster", text},
                         {"node", text},

@@ -21,6 +21,7 @@ namespace crema::storage {
 inline constexpr const char* data_file_name = "data.mdb";
 inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< of a backup, until it is whole
 inline constexpr const char* log_directory_name = "log";
+inline constexpr const char* no_replica_file_name = "no-replica";  ///< in a shard's directory: its data are on other nodes
 
 /// Of one shard among several, in a data directory or a backup.
 std::string name_of_shard(std::size_t shard);

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -18,7 +19,7 @@ namespace crema::storage {
 class homes {
  public:
   using states = std::function<const store&(shard_id)>;
-  /// `state_of`: what this node has of each shard. It may be empty at first.
+  /// `state_of`: each shard's state. It may be empty at first.
   homes(states state_of, shard_id shards, std::size_t contexts)
       : state_of_(std::move(state_of)), shards_(shards), dealt_before_(contexts) {}
 
@@ -27,12 +28,23 @@ class homes {
   /// Its number alone does not say where it lives.
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= dealt_before(context); }
 
+  /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
+  void note_highest_old(const snapshot& now) const;
+  /// The old numbers that one shard has. FROZEN: docs/formats/links.md.
+  static std::string list_old(const snapshot& now, std::size_t contexts);
+  /// For a node on which reading a shard may mean waiting: afterwards, of() and is_old() read none. `listed`: list_old() of a shard. If
+  /// `first` has no old numbers at all, no other one is asked. One thread. Throws decode_error, and what `listed` throws.
+  void learn(shard_id first, const std::function<std::string(shard_id)>& listed);
+  bool has_learnt() const noexcept { return has_learnt_; }
+
  private:
   std::uint64_t dealt_before(std::uint16_t context) const;
 
   const states state_of_;
   const shard_id shards_;
   mutable std::vector<std::atomic<std::uint64_t>> dealt_before_;  // by context: the highest number that is old, + 1; 0: not known yet
+  std::vector<std::vector<std::uint8_t>> learnt_;                 // by context and old number: its shard, + 1; 0: nobody is there
+  std::atomic<bool> has_learnt_{false};
 };
 
 }  // namespace crema::storage

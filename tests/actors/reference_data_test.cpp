@@ -5,7 +5,6 @@
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/menu.hpp"
-#include "storage/tables/layout.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing::reference_data_test {
@@ -22,10 +21,7 @@ actors::runtime_settings with_menu() {
 }
 
 struct till : stepped_node {
-  till() : stepped_node(cafeteria::cafeteria(), with_menu()) {
-    run_until_idle();
-    REQUIRE_FALSE(ask("menu", {}, cafeteria::add_product{"latte", 100}).refused);
-  }
+  till() : stepped_node(cafeteria::cafeteria(), with_menu()) { run_until_idle(); }
 
   std::shared_ptr<pending> order_at(std::int64_t price) {
     auto sent = send("order", {}, cafeteria::place_order{"01012345678", "latte", 1, price});
@@ -36,22 +32,18 @@ struct till : stepped_node {
 
 // The menu is another shard's, whose changes come without a word.
 struct till_among_shards : till {
-  std::vector<std::function<void(std::optional<rejection>)>> waiting;
+  std::vector<std::function<void(result<reference_data::tables>)>> waiting;
+  std::int64_t price = 100;
 
   till_among_shards() {
-    catch_up = [this](auto go) { waiting.push_back(std::move(go)); };
+    read_references = [this](auto go) { waiting.push_back(std::move(go)); };
     crash();
     run_until_idle();
   }
-  void replicate_price(std::int64_t price) {
-    const auto tx = disk()->write();
-    tx->put(storage::table::state, storage::row_key({false, system().context_named("menu").index}, 1),
-            storage::encode_row({1, 2}, value::of(cafeteria::product{"latte", price})));
-    tx->commit();
-  }
+  reference_data::tables menu() const { return {{&type_of<cafeteria::product>(), {{1, value::of(cafeteria::product{"latte", price})}}}}; }
   void answer(const std::optional<rejection>& why = {}) {
     REQUIRE_FALSE(waiting.empty());
-    for (const auto& go : std::exchange(waiting, {})) go(why);
+    for (const auto& go : std::exchange(waiting, {})) why ? go(*why) : go(menu());
     run_until_idle();
   }
   void take_lease() {
@@ -65,6 +57,7 @@ struct till_among_shards : till {
 
 TEST_CASE("reference data: a change counts from its answer on, and after a restart") {
   till n;
+  REQUIRE_FALSE(n.ask("menu", {}, cafeteria::add_product{"latte", 100}).refused);
   CHECK(n.order_at(100)->ok());
   REQUIRE_FALSE(n.ask("menu", 1, cafeteria::change_product{200}).refused);
   CHECK_FALSE(n.order_at(100)->ok());
@@ -77,7 +70,7 @@ TEST_CASE("reference data: a change counts from its answer on, and after a resta
 TEST_CASE("reference data: under a lease nobody waits, and behind it nobody decides by what is old") {
   till_among_shards n;
   n.take_lease();
-  n.replicate_price(200);
+  n.price = 200;
   n.advance(reference_data::lease - 1ms);
   CHECK(n.order_at(100)->ok());
   CHECK(n.waiting.size() == 1);  // the next lease is asked for
@@ -100,19 +93,32 @@ TEST_CASE("reference data: a lease begins when it is asked for, not when it is g
 TEST_CASE("reference data: who knows a newer price than the lease is not refused") {
   till_among_shards n;
   n.take_lease();
-  n.replicate_price(200);
+  n.price = 200;
   const auto early = n.order_at(200);
   n.answer();
   CHECK(early->ok());
 }
 
-TEST_CASE("reference data: where the replicas cannot catch up, the caller is told and nothing is recorded") {
+TEST_CASE("reference data: a late answer to an earlier question does not replace the rows of a later lease") {
+  till_among_shards n;
+  n.order_at(100);
+  const auto [earlier, old_menu] = std::pair(std::exchange(n.waiting, {}), n.menu());
+  n.advance(1ms);
+  n.price = 200;
+  n.order_at(200);
+  n.answer();
+  earlier.front()(old_menu);
+  n.run_until_idle();
+  CHECK(n.order_at(200)->ok());
+}
+
+TEST_CASE("reference data: where other shards cannot be asked, the caller is told and nothing is recorded") {
   till_among_shards n;
   const auto sent = n.order_at(100);
   n.answer(rejection{rejection_kind::stopped, "No node leads.", {}});
   REQUIRE((sent->done() && sent->answer->refused));
   CHECK(sent->answer->refused->kind == rejection_kind::stopped);
-  CHECK(n.event_names() == std::vector<std::string>{"ProductAdded"});
+  CHECK(n.event_names().empty());
 }
 
 }  // namespace crema::testing::reference_data_test

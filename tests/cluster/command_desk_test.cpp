@@ -260,6 +260,19 @@ TEST_CASE("command desk: given a context that is stopped on purpose, then the ca
   }
 }
 
+TEST_CASE("command desk: a leader has just been lost for a second, and not where there never was one") {
+  two_nodes all;
+  all.lead(1, "", nullptr);
+  CHECK_FALSE(all.n2->has_just_lost_leader());
+  all.lead(1, "n1", std::make_shared<fake::door>());
+  all.lead(2, "", nullptr);
+  all.pass(999);
+  all.lead(3, "", nullptr);  // an election without a winner
+  CHECK(all.n2->has_just_lost_leader());
+  all.pass(1);
+  CHECK_FALSE(all.n2->has_just_lost_leader());
+}
+
 TEST_CASE("command desk: given bytes that are no command of this system, then they are refused and nobody is asked") {
   two_nodes all;
   const auto node = std::make_shared<fake::door>();

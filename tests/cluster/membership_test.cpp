@@ -75,6 +75,20 @@ TEST_CASE("membership: given a voter whose disk has no room, then the lead does 
   CHECK(m.any_heir(*leader, now) == 2U);
 }
 
+TEST_CASE("membership: given fewer replicas than nodes, then only who is placed is let in, and the others count as running") {
+  leading_replica leader;
+  const membership::time now{seconds(100)};
+  membership m({2, 2});  // n3 and n1
+  for (const replica_id id : {2, 3}) {
+    REQUIRE(m.consider(*leader, {"n" + std::to_string(id), {id, ""}, 0}, now));
+    leader->advance();
+  }
+  CHECK(leader->who().learners == std::vector<replica_id>{3});
+  std::optional<rejection> refused;
+  m.remove(*leader, "n2", now, [&](const std::optional<rejection>& why) { refused = why; });
+  CHECK(refused.value().detail.find("is running") != std::string::npos);
+}
+
 TEST_CASE("membership: given a leader that was frozen, then nobody is silent for too long before there was time to be heard") {
   leading_replica leader;
   membership m;

@@ -42,21 +42,22 @@ std::string incompressible(std::size_t bytes) {
 
 struct hosted_node {
   hosted_node(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
-              const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks)
-      : host(parts(name, address, join, seed, directory, actors, election_ticks, disk)) {
+              const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas)
+      : host(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk)) {
     const auto desk = std::make_shared<command_desk>(no_system, time, seed, [](const std::string&, const std::string&) {});
     const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
     host.start(desk, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false, {}, {}, {}, {}, {}}), metrics);
   }
   static host_parts parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
                           const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks,
-                          const std::shared_ptr<storage::fault_plan>& disk) {
+                          std::uint32_t replicas, const std::shared_ptr<storage::fault_plan>& disk) {
     host_parts p;
     p.links = in_plain_text();
     p.links.listen = address;
     p.owner = {"ours", "cafeteria", name, directory / "arriving"};
     p.join = join;
     p.seed = seed;
+    p.placement.replicas = replicas;
     p.version = "1";
     p.replica.directory = directory;
     p.replica.storage = storage::log_options_of(small_store());
@@ -68,7 +69,7 @@ struct hosted_node {
     p.replica.storage.flush_bytes = 1U << 16U;
     p.replica.consensus.recent_bytes_max = 1U << 16U;
     p.replica.consensus.election_ticks = election_ticks;
-    p.remove_after = std::chrono::seconds(1);
+    if (replicas == 0) p.remove_after = std::chrono::seconds(1);
     p.start_actors = [actors](storage::store&, const auto&) { return actors; };
     p.on_failure = [](const std::string& why) { FAIL(why); };
     return p;
@@ -83,8 +84,8 @@ struct hosted_node {
 class three_nodes {
  public:
   /// `actors`: of whoever leads.
-  explicit three_nodes(running_actors actors = {}, std::uint32_t election_ticks = 10)
-      : actors_(std::move(actors)), election_ticks_(election_ticks) {
+  explicit three_nodes(running_actors actors = {}, std::uint32_t election_ticks = 10, std::uint32_t replicas = 0)
+      : actors_(std::move(actors)), election_ticks_(election_ticks), replicas_(replicas) {
     for (const std::string name : {"n1", "n2", "n3"}) join_.push_back(addresses_[name] = raw_listener().address);
     for (const auto& [name, address] : addresses_) start(name);
     await_members();
@@ -92,7 +93,8 @@ class three_nodes {
 
   void start(const std::string& name) {
     const auto& address = addresses_.try_emplace(name, raw_listener().address).first->second;
-    nodes_[name] = std::make_unique<hosted_node>(name, address, join_, seed_ += 1000, directory_of(name), actors_, election_ticks_);
+    nodes_[name] =
+        std::make_unique<hosted_node>(name, address, join_, seed_ += 1000, directory_of(name), actors_, election_ticks_, replicas_);
   }
   void stop(const std::string& name) { nodes_.erase(name); }
   /// All stop, and start again at other addresses.
@@ -178,7 +180,7 @@ class three_nodes {
  private:
   const tests::temporary_directory directory_;
   const running_actors actors_;
-  const std::uint32_t election_ticks_;
+  const std::uint32_t election_ticks_, replicas_;
   std::map<std::string, std::string> addresses_;
   std::vector<std::string> join_;  // those of the nodes that the cluster began with
   std::uint64_t seed_ = 0;
@@ -284,6 +286,40 @@ TEST_CASE("a node that came later is taken out once it is silent for too long, a
   t.stop(founder);
   t.stop("n4");
   CHECK(eventually([&] { return t.at(leader).nodes() == std::vector<std::string>{"n1", "n2", "n3", "n5"}; }));
+}
+
+TEST_CASE("a replica leaves a drained node only once another one votes in its place") {
+  three_nodes t({}, 10, 3);
+  t.put("a", "1");
+  const auto role_of = [&](const std::string& name) -> std::string {
+    const auto shown = t.at(t.leader()).status();
+    for (const auto& row : shown.at("nodes"))
+      if (row.at("node") == name) return row.at("role");
+    return "unknown";
+  };
+  const auto has_read = [&](const std::string& name) {
+    std::promise<bool> current;
+    t.at(name).await_linearizable([&](const std::optional<rejection>& why) { current.set_value(!why); });
+    return current.get_future().get();
+  };
+  t.start("n4");
+  REQUIRE(eventually([&] { return role_of("n4") == "none" && t.at("n4").takes_requests(); }));
+  CHECK(eventually([&] { return has_read("n4"); }));
+  CHECK_FALSE(t.at("n4").has_replica());
+  t.stop("n4");
+
+  REQUIRE(t.change("n3", node_change::drain).empty());
+  // A node that comes later still is known only after the leader has looked at its replicas again.
+  t.start("n5");
+  REQUIRE(eventually([&] { return role_of("n5") == "none"; }));
+  t.start("n6");
+  REQUIRE(eventually([&] { return role_of("n6") == "none"; }));
+  CHECK(role_of("n3") != "none");
+
+  t.start("n4");
+  CHECK(eventually([&] { return t.at("n4").has_replica() && !t.at("n3").has_replica() && t.get("n3", "a") == "nothing"; }));
+  CHECK(t.get("n4", "a") == "1");
+  CHECK(eventually([&] { return has_read("n3") && !std::filesystem::exists(t.directory_of("n3") / "moved"); }));
 }
 
 TEST_CASE("a node whose data differ from those of the others gets theirs") {

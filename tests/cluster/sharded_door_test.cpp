@@ -61,6 +61,16 @@ TEST_CASE("sharded door: how far one can page has a limit, beyond the last row t
   CHECK(beyond->total == 9);
 }
 
+TEST_CASE("sharded door: who follows one aggregate is not sent back by a shard that knows less than he") {
+  three t;
+  t.tell(1, 5);
+  event_query query;
+  query.context = 0;
+  query.id = 16;
+  query.from = 100;
+  CHECK(t.whole.events(query).next == 100);
+}
+
 TEST_CASE("sharded door: a finder finds in all shards") {
   const three t;
   const auto& finder = t.whole.system().contexts[0].resource->finders[0];
@@ -129,8 +139,10 @@ TEST_CASE("sharded door: of the cluster it says which shards a node leads, and w
   const auto well = show_together({seen("n1", 0, {"old"}), seen("n2", 40, {"old", "slow"}), seen("n2", 3, {})});
   CHECK(well.at("status") == "UP");
   CHECK(well.at("problems") == nlohmann::json{"old", "slow"});
-  CHECK(well.at("nodes").at(0) == nlohmann::json{{"node", "n1"}, {"role", "leader"}, {"behind", 40}, {"leads", {0}}});
-  CHECK(well.at("nodes").at(1) == nlohmann::json{{"node", "n2"}, {"role", "leader"}, {"behind", 0}, {"leads", {1, 2}}});
+  CHECK(well.at("nodes").at(0) ==
+        nlohmann::json{{"node", "n1"}, {"role", "leader"}, {"behind", 40}, {"leads", {0}}, {"replicas", {0, 1, 2}}});
+  CHECK(well.at("nodes").at(1) ==
+        nlohmann::json{{"node", "n2"}, {"role", "leader"}, {"behind", 0}, {"leads", {1, 2}}, {"replicas", {0, 1, 2}}});
   CHECK(well.at("shards").size() == 3);
 
   const auto worse = show_together({seen("n1", 0, {}), seen("", 0, {"nobody leads"})});

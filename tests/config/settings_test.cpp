@@ -18,6 +18,7 @@ const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example"
                                 {"security.issuer", "https://issuer.example", "--set"},
                                 {"security.keysFile", "keys.json", "--set"},
                                 {"cluster.node", "n1", "--set"},
+                                {"cluster.shards", "3", "--set"},
                                 {"payment.slow.maxMs", "2", "--set"},
                                 {"tab.slow.maxMs", "2", "--set"},
                                 {"pages.slow.maxMs", "2", "--set"}};

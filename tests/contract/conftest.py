@@ -12,6 +12,7 @@ def pytest_addoption(parser):
 
 
     parser.addoption("--shards", type=int, default=1, help="of the cluster's data")
+    parser.addoption("--replicas", type=int, default=0, help="of each shard; with fewer than 3, each node has to ask others for some")
 
 
 def pytest_collection_modifyitems(config, items):

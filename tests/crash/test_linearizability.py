@@ -130,11 +130,30 @@ def history_of_crashes(node, rng):
     return [operation for life in lives for operation in life.result()]
 
 
-@pytest.mark.parametrize("shards", [1, 3])
-def test_histories_are_linearizable_while_nodes_die(tmp_path, rng, rounds, judge, shards):
-    cluster = Cluster(tmp_path, SYSTEM, {"cluster.shards": shards})
+class Moving(AsOneNode):
+    """Before each crash, a node is drained or added again: replicas are on their way while it happens."""
+
+    drained = None
+
+    def kill9(self):
+        name = self.drained or self.rng.choice(sorted(self.cluster.nodes))
+        path = f"/actuator/cluster/{name}/{'add' if self.drained else 'drain'}"
+        wait_until(lambda: self.door.post(path, headers=self.door.as_manager).ok, 30, path)
+        self.drained = None if self.drained else name
+        threading.Event().wait(self.rng.uniform(0, 1.5))  # the moment of the crash; nothing is waited for
+        super().kill9()
+
+    def start(self):
+        self.dead.launch()  # one that is drained does not get ready
+        self.dead = None
+        self.cluster.wait_for_members(self.cluster.nodes, 60)
+
+
+@pytest.mark.parametrize("nodes, shards, replicas", [(3, 1, 0), (3, 3, 0), (4, 4, 3)])
+def test_histories_are_linearizable_while_nodes_die(tmp_path, rng, rounds, judge, nodes, shards, replicas):
+    cluster = Cluster(tmp_path, SYSTEM, {"cluster.shards": shards, "cluster.replicas": replicas}, names=[f"n{i + 1}" for i in range(nodes)])
     try:
-        node = AsOneNode(cluster.start(), rng)
+        node = (Moving if replicas else AsOneNode)(cluster.start(), rng)
         for number in range(1, rounds + 1):
             history = history_of_crashes(node, rng)
             print(f"round {number}: {len(history)} operations, {sum(o['output'] == 'unknown' for o in history)} without an answer")

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from cluster import Cluster
+from cluster import NAMES, Cluster
 from crema import all_events, all_rows, books_balance, id_of, order_body, place, run, set_status, total, wait_until
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -23,8 +23,8 @@ def cluster_with(tmp_path):
     """Three nodes that begin with these data."""
     made = []
 
-    def begin(data, system="cafeteria"):
-        cluster = Cluster(tmp_path / "cluster", system, SHARDS)
+    def begin(data, replicas):
+        cluster = Cluster(tmp_path / "cluster", settings={**SHARDS, "cluster.replicas": replicas})
         made.append(cluster)
         first = cluster.nodes["n1"]
         shutil.copytree(data, first.data, dirs_exist_ok=True)
@@ -43,28 +43,30 @@ def months(node):
     return {(row["phoneNumber"], row["yyyymm"]): row["sumAmt"] for _, row in all_rows(node, "sales")}
 
 
-def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_with, tmp_path):
+@pytest.mark.parametrize("replicas", [0, 1])
+def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_with, tmp_path, replicas):
     alone = make_node()
     orders = [place(alone, phone, {"Idempotency-Key": f"{phone}-{n}"}) for n in range(4) for phone in PHONES]
-    set_status(alone, f"/orders/{orders[0]}", "OrderCancelled")
+    assert set_status(alone, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
     books_balance(alone)
     before, sums = dict(all_rows(alone, "orders")), months(alone)
     alone.stop()
     restore(alone.data, tmp_path / "three", "--shards", "3")
 
-    cluster = cluster_with(tmp_path / "three")
+    cluster = cluster_with(tmp_path / "three", replicas)
     n1, n2, n3 = cluster.nodes.values()
     assert (n1.data / "lock").read_text() == str(n1.process.pid)
     assert {number: row["status"] for number, row in all_rows(n2, "orders")} == {number: row["status"] for number, row in before.items()}
     assert months(n3) == sums
+    assert [n1.get(f"/orders/{number}").json()["status"] for number in orders] == [before[number]["status"] for number in orders]
     # Nobody's order is made again, the old ones can be changed, and new ones count with them.
     again = n2.post("/orders", json=order_body(PHONES[1]), headers={"Idempotency-Key": f"{PHONES[1]}-0"})
     assert id_of(again.headers["Location"]) == orders[1] and total(n1, "orders") == len(orders)
-    set_status(n3, f"/orders/{orders[2]}", "OrderCancelled")
+    assert set_status(n3, f"/orders/{orders[2]}", "OrderCanceled").status_code == 200
     new = [place(node, phone) for node in (n1, n2, n3) for phone in PHONES]
     assert not set(new) & set(orders)
     books_balance(n2)
-    assert sum(months(n1).values()) == sum(sums.values()) + 1000 * len(new)
+    assert sum(months(n1).values()) == sum(sums.values()) + 1000 * (len(new) - 1)
 
     assert run("backup", tmp_path / "backup", "--url", n3.base).returncode == 0
     happened = len(all_events(n1))
@@ -78,9 +80,10 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     books_balance(once_more)
 
 
-def test_who_lives_elsewhere_is_told(tmp_path):
+@pytest.mark.parametrize("names, replicas", [(NAMES, 0), (NAMES + ["n4"], 3)])
+def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
     """Of the hotel's bookings, in the shards of their rooms, guests and hosts hear in their own."""
-    cluster = Cluster(tmp_path, "hotel", SHARDS).start()
+    cluster = Cluster(tmp_path, "hotel", {"cluster.shards": len(names), "cluster.replicas": replicas}, names=names).start()
     try:
         nodes = list(cluster.nodes.values())
         for n in range(1, 13):

@@ -103,9 +103,9 @@ def test_five_members_share_the_work_and_one_that_dies_is_replaced(make_node, ma
 def make_cluster(tmp_path):
     cluster = Cluster(tmp_path, settings={"faults.enabled": "true", "http.managementToken": "drill"})
 
-    def make(shards):
+    def make(shards, replicas=0):
         for node in cluster.nodes.values():
-            node.settings |= {**listening(), "cluster.shards": shards}
+            node.settings |= {**listening(), "cluster.shards": shards, "cluster.replicas": replicas}
         return cluster.start()
 
     yield make
@@ -126,6 +126,20 @@ def test_a_reader_survives_the_loss_of_any_node(make_cluster, make_readers, clie
         read_all(readers, cluster.followers()[0])
         lost.start()
         cluster.wait_for_members(cluster.nodes)
+
+
+@long
+def test_topics_are_read_through_a_node_that_has_only_some_shards(make_cluster, make_readers):
+    cluster = make_cluster(3, replicas=1)
+    n1, n2, _ = cluster.nodes.values()
+    order(n1, 30)
+    readers = make_readers(n2)
+    readers.start("java")
+    read_all(readers, n1)
+    n2.restart()
+    cluster.wait_for_members(cluster.nodes)
+    order(n2, 30)
+    read_all(readers, n1)
 
 
 @long

@@ -48,11 +48,19 @@ class Cluster:
         return self
 
     def wait_for_members(self, names, deadline_s=30):
-        """Until all of these are voters, as each of them sees it."""
+        """Until all of these are voters, as each of them sees it. With fewer replicas: until each shard has them on its nodes of the ring."""
+        replicas = int(self.nodes[min(names)].settings.get("cluster.replicas", 0))
+
+        def is_settled(number, shard):
+            ring = sorted(m["node"] for m in shard["nodes"] if not (replicas and m["drained"]))
+            placed = {ring[(number + i) % len(ring)] for i in range(min(replicas or len(ring), len(ring)))}
+            votes = {m["node"]: m["role"] in ("leader", "follower") for m in shard["nodes"] if m["role"] != "none"}
+            return {m["node"] for m in shard["nodes"]} == set(names) and votes == dict.fromkeys(placed, True)
+
         def together():
             seen = [self.status(self.nodes[name]) for name in names]
-            return all(seen) and all({m["node"] for m in shard["nodes"]} == set(names) and {m["role"] for m in shard["nodes"]} <= {"leader", "follower"}
-                                     for one in seen for shard in one.get("shards", [one]))
+            settled = all(seen) and all(is_settled(*shard) for one in seen for shard in enumerate(one.get("shards", [one])))
+            return settled and (not replicas or all(self.nodes[m["node"]].is_ready() for m in seen[0]["nodes"] if not m["drained"]))
         try:
             wait_until(together, deadline_s, f"{names} are one cluster")
         except AssertionError as late:
@@ -97,10 +105,10 @@ class Cluster:
 class BalancedCluster(Node):
     """Three nodes behind HAProxy: asked like one node, each request is answered by any of them."""
 
-    def __init__(self, directory, system, shards=1):
+    def __init__(self, directory, system, shards=1, replicas=0):
         super().__init__(directory, system=system)
         # A node that stops is given no more requests before it closes its door.
-        self.cluster = Cluster(directory, system, {"http.drainDelayMs": 800, "cluster.shards": shards})
+        self.cluster = Cluster(directory, system, {"http.drainDelayMs": 800, "cluster.shards": shards, "cluster.replicas": replicas})
         self.over, self.restarting, self.failed = threading.Event(), None, None
 
     def launch(self):

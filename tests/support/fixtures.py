@@ -59,7 +59,7 @@ def small_disk(tmp_path):
 def node(tmp_path_factory, request):
     """One node for all tests of a file, with the settings of a newcomer; with --cluster, three that look like one."""
     kind = request.config.getoption("--cluster", None)
-    more = {"shards": request.config.getoption("--shards")} if kind else {}
+    more = {name: request.config.getoption(f"--{name}") for name in ("shards", "replicas")} if kind else {}
     shared = (BalancedCluster if kind else Node)(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
     shared.start()
     if kind == "restarting":

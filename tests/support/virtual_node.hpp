@@ -79,7 +79,7 @@ class virtual_node {
     parts.confirm_lead = confirm_lead;
     parts.send_to_shard = send_to_shard;
     parts.homes = homes;
-    parts.catch_up = catch_up;
+    parts.read_references = read_references;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
     parts.by_hand = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
     if (settings_.faults_enabled) put_faults_before_the_disk(parts);
@@ -154,7 +154,7 @@ class virtual_node {
   std::string failed_with;                                          ///< why this life of the node cannot go on; empty: it can
   std::function<void()> confirm_lead;                               ///< as node_dependencies has it, from the next start on
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, and the next
-  actors::await_replicas catch_up;
+  actors::reference_data::reader read_references;
   const storage::homes* homes = nullptr;
   int killed = 0;                                          ///< how often a fault meant to kill the process
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on

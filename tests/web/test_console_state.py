@@ -188,6 +188,17 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
         cluster.end()
 
 
+def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 2})
+    try:
+        page = visit(cluster.start().nodes["n1"], "console/cluster")
+        cells = page.get_by_role("region", name="Who has which shard").get_by_role("cell")
+        expect(cells).to_have_text(["leader", "follower", "no copy", "no copy", "leader", "follower", "follower", "no copy", "leader"])
+        check_accessibility(page)
+    finally:
+        cluster.end()
+
+
 # ---- settings
 
 def test_settings_are_found_by_what_they_mean(make_node, visit):

@@ -8,6 +8,7 @@ import { Shown } from "../parts/shown";
 import type { ClusterState } from "./answers";
 import { Links } from "./cluster/links";
 import { ClusterNodeCard } from "./cluster/node";
+import { Shards } from "./cluster/shards";
 import { say } from "./cluster/texts";
 import { say as title } from "./texts";
 import { Verdict } from "./verdict";
@@ -54,6 +55,7 @@ function Together() {
       {found => (
         <>
           <Leading cluster={found} />
+          <Shards cluster={found} />
           <div class="cluster">
             <Links cluster={found} />
             <ul class="cards">

@@ -198,8 +198,9 @@ export type components = {
             /** Format: double */
             load?: number;
             node: string;
+            replicas?: number[];
             /** @enum {string} */
-            role: "leader" | "follower" | "learner" | "removed";
+            role: "leader" | "follower" | "learner" | "removed" | "none";
             /** Format: int64 */
             roundTripUs?: number;
             /** Format: int64 */

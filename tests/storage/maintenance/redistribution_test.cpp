@@ -131,6 +131,19 @@ TEST_CASE("redistribution: numbers from before are found where they are, and new
   for (const auto& s : three) CHECK(read_number(*s->read(), table::meta, counter_key(cups)) == 13U);  // nobody deals one of them again
 }
 
+TEST_CASE("redistribution: who has learnt the old numbers finds them without reading a shard") {
+  const auto three = moved(with_cups(), 3);
+  const auto contexts = the_system().contexts.size();
+  const homes reading([&](shard_id s) -> const store& { return *three[s]; }, 3, contexts);
+  homes learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, contexts);
+  learning.learn(1, [&](shard_id s) { return homes::list_old(*three[s]->read(), contexts); });
+  for (const auto context : {cups, tallies})
+    for (std::uint64_t id = 1; id <= 20; ++id) {
+      CHECK(learning.is_old(context, id) == reading.is_old(context, id));
+      CHECK(learning.of(context, id) == reading.of(context, id));
+    }
+}
+
 TEST_CASE("redistribution: given shards that have not come equally far, then what one of them has alone is left out") {
   auto three = moved(with_cups(), 3);
   const auto whole = events_of(three).size();

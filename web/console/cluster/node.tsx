@@ -33,10 +33,8 @@ function linkOf({ link, linkSinceMs = 0, roundTripUs }: ClusterNode): string {
 function factsOf(node: ClusterNode): readonly Fact[] {
   const link: Fact = [say("link"), linkOf(node)];
   if (node.version === undefined) return [link, [say("address"), node.address]];
-  const shards: readonly Fact[] = node.leads?.length ? [[say("shards"), node.leads.join(", ")]] : [];
   return [
     link,
-    ...shards,
     [say("behind"), say("entries", { count: number(node.behind ?? 0) })],
     [say("load"), `${number(100 * (node.load ?? 0))} %`],
     [say("disk"), `${number((node.diskFreeBytes ?? 0) / GIB, 1)} GiB`],
@@ -69,7 +67,7 @@ function Actions({ node, again }: { node: ClusterNode; again: () => void }) {
     );
   return (
     <>
-      {node.role === "follower" && !node.drained && (
+      {node.role === "follower" && !node.drained && !node.leads && (
         <Act onAct={change("lead")} done={say("leads", { name })}>
           {say("lead")}
         </Act>

@@ -1,0 +1,40 @@
+#include "cluster/host/replica_placement.hpp"
+
+#include <catch2/catch.hpp>
+#include <map>
+
+namespace crema::cluster::replica_placement_test {
+
+using names = std::vector<std::string>;
+
+namespace {
+
+node_rows nodes_up_to(replica_id last) {
+  node_rows all;
+  for (replica_id id = 1; id <= last; ++id) all["n" + std::to_string(id)] = {id, ""};
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("placement: with as many shards as nodes, or a multiple, each node has the same number of replicas, and leads as many") {
+  for (std::uint32_t nodes = 3; nodes <= 9; ++nodes) {
+    std::map<std::string, int> has, leads;
+    for (shard_id shard = 0; shard < 2 * nodes; ++shard) {
+      const auto placed = replica_placement{shard, 3}.among(nodes_up_to(nodes), {});
+      REQUIRE(std::set(placed.begin(), placed.end()).size() == 3);
+      ++leads[placed.front()];
+      for (const auto& name : placed) ++has[name];
+    }
+    for (const auto& [name, row] : nodes_up_to(nodes)) CHECK((has[name] == 6 && leads[name] == 2));
+  }
+}
+
+TEST_CASE("placement: a node that is drained has a replica only where the others are too few, and is the last to lead") {
+  CHECK(replica_placement{1, 3}.among(nodes_up_to(4), {"n2"}) == names{"n3", "n4", "n1"});
+  CHECK(replica_placement{1, 3}.among(nodes_up_to(3), {"n2"}) == names{"n3", "n1", "n2"});
+  CHECK(replica_placement{1, 0}.among(nodes_up_to(4), {"n2"}) == names{"n3", "n4", "n1", "n2"});
+  CHECK(replica_placement{1, 3}.among(nodes_up_to(1), {"n1"}) == names{"n1"});
+}
+
+}  // namespace crema::cluster::replica_placement_test

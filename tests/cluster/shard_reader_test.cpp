@@ -1,0 +1,191 @@
+// A node without a replica reads what the leader has, as if it were here.
+#include "cluster/door/shard_reader.hpp"
+
+#include <atomic>
+#include <catch2/catch.hpp>
+
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/layout.hpp"
+#include "tests/http/fake_front_door.hpp"
+#include "tests/storage/temporary_directory.hpp"
+#include "tests/support/chance.hpp"
+#include "tests/support/hand_clock.hpp"
+
+namespace crema::cluster::shard_reader_test {
+
+using storage::table;
+
+namespace {
+
+/// "leader" and "other" have replicas, "asker" has none. Messages arrive at once, or are lost.
+struct three_readers {
+  struct node {
+    std::unique_ptr<storage::store> state = storage::make_memory_store();
+    std::atomic<bool> has_replica{true};
+    std::function<void()> before_reading = [] {};
+    std::unique_ptr<shard_reader> reader;
+  };
+
+  three_readers() {
+    nodes["asker"].has_replica = false;
+    for (const std::string name : {"asker", "leader", "other"}) {
+      auto& n = nodes[name];
+      const auto await = [&n](const auto& go) {
+        n.before_reading();
+        go(std::nullopt);
+      };
+      const auto send = [this, name](const std::string& to, const std::string& message) {
+        if (!loses) nodes.at(to).reader->receive(name, message);
+      };
+      n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
+                                                                    time,
+                                                                    1,
+                                                                    name,
+                                                                    [this] { return leader; },
+                                                                    send,
+                                                                    10,
+                                                                    directory.path / name});
+    }
+  }
+  ~three_readers() {
+    for (auto& [name, n] : nodes) n.reader->stop();
+  }
+
+  shard_reader& asker() { return *nodes["asker"].reader; }
+  void put(const std::string& at, table t, const std::string& key, const std::string& value) {
+    const auto tx = nodes[at].state->write();
+    tx->put(t, key, value);
+    tx->commit();
+  }
+  void put_cup(const std::string& at, std::uint64_t id, std::int64_t size) {
+    put(at, table::state, storage::row_key({}, id), storage::encode_row({1, 1}, value::of(fake::cup{"ann", size, {}})));
+  }
+  /// What comes of fetching a cup, as soon as something does.
+  std::shared_ptr<std::string> fetch(std::uint64_t id) {
+    const auto told = std::make_shared<std::string>("waits");
+    asker().fetch({}, id, [told](const result<std::optional<stored_row>>& row) {
+      CHECK(*told == "waits");
+      *told = !row ? std::string(name_of(row.why().kind)) : *row ? "cup " + std::to_string((*row)->id) : "none";
+    });
+    return told;
+  }
+  void pass(std::int64_t ms) {
+    time.ms += ms;
+    asker().tick();
+  }
+
+  const system_declaration system = fake::make_system();
+  const tests::temporary_directory directory;
+  hand_clock time;
+  std::string leader = "leader";
+  bool loses = false;
+  std::map<std::string, node> nodes;
+};
+
+}  // namespace
+
+TEST_CASE("shard reader: a row comes from the leader, or from the replica here") {
+  three_readers t;
+  t.put_cup("leader", 1, 5);
+  t.put_cup("asker", 2, 5);
+  CHECK(*t.fetch(1) == "cup 1");
+  CHECK(*t.fetch(2) == "none");
+  t.nodes["asker"].has_replica = true;
+  CHECK(*t.fetch(1) == "none");
+  CHECK(*t.fetch(2) == "cup 2");
+}
+
+TEST_CASE("shard reader: what is lost is asked again, at once of a new leader, and refused at its time limit") {
+  three_readers t;
+  t.put_cup("other", 1, 5);
+  t.loses = true;
+  const auto first = t.fetch(1);
+  t.loses = false;
+  t.pass(999);
+  CHECK(*first == "waits");
+  t.pass(1);
+  CHECK(*first == "none");
+
+  t.leader = "";
+  const auto second = t.fetch(1);
+  t.leader = "other";
+  t.pass(1);
+  CHECK(*second == "cup 1");
+
+  t.leader = "";
+  const auto third = t.fetch(1);
+  t.pass(shard_calls::time_limit_ms - 1);
+  CHECK(*third == "waits");
+  t.pass(1);
+  CHECK(*third == "overloaded");
+}
+
+TEST_CASE("shard reader: a node whose replica goes while it is asked does not say that a row is missing") {
+  three_readers t;
+  t.put_cup("other", 1, 5);
+  t.nodes["leader"].before_reading = [&] { t.nodes["leader"].has_replica = false; };
+  const auto told = t.fetch(1);
+  CHECK(*told == "waits");
+  t.leader = "other";
+  t.pass(1);
+  CHECK(*told == "cup 1");
+}
+
+TEST_CASE("shard reader: given any steps, a cursor over there does what one here does") {
+  three_readers t;
+  testing::chance random(7);
+  const auto any_key = [&] { return "k" + std::to_string(100 + random.below(300)); };
+  for (int i = 0; i < 100; ++i) t.put("leader", table::journal, any_key(), std::string(random.below(3000), 'v'));
+  const auto here = t.nodes["leader"].state->read(), there = t.asker().read();
+  CHECK(there->count(table::journal) == here->count(table::journal));
+  for (int walk = 0; walk < 60; ++walk) {
+    const auto expected = here->open(table::journal), found = there->open(table::journal);
+    const auto key = walk % 10 == 1 ? "z" : walk % 10 == 2 ? "a" : any_key();
+    CHECK(there->get(table::journal, key) == here->get(table::journal, key));
+    if (walk > 0) REQUIRE(found->seek(key) == expected->seek(key));
+    const auto back_one_in = 1 + random.below(40);
+    for (int step = 0; step < 110; ++step) {
+      const bool back = random.one_in(back_one_in);
+      const bool stands = back ? expected->prev() : expected->next();
+      REQUIRE((back ? found->prev() : found->next()) == stands);
+      if (stands) REQUIRE((found->key() == expected->key() && found->value() == expected->value()));
+    }
+  }
+}
+
+TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made") {
+  three_readers t;
+  for (std::uint64_t id = 1; id <= 10; ++id) t.put_cup("leader", id, static_cast<std::int64_t>(id % 4));
+  t.put("leader", table::meta, storage::row_count_key({}), storage::number_key(10));
+  const page_query largest_first{{}, {1, 3, {{1, true}}}};
+  const auto found = t.asker().ask_for(largest_first);
+  REQUIRE(found);
+  CHECK(found->total == 10);
+  std::vector<std::uint64_t> ids;
+  for (const auto& row : found->rows) ids.push_back(row.id);
+  CHECK(ids == std::vector<std::uint64_t>{7, 2, 6});
+  t.put("leader", table::meta, storage::row_count_key({}), storage::number_key(11));
+  CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
+}
+
+TEST_CASE("shard reader: a query is read as it was written, and one that names what there is not is refused") {
+  const auto system = fake::make_system();
+  const auto& finder = system.contexts[0].resource->finders[0];
+  for (const auto& argument : {scalar(), scalar(std::int64_t{-3}), scalar(decimal(-1, 5)), scalar(true), scalar(std::string_view("ann"))}) {
+    std::string bytes;
+    put_page_query(bytes, {{}, {1, 2, {{0, true}, {{}, false}}, 3, 4}, &finder, {argument}}, system);
+    wire::reader in(bytes);
+    const auto read = read_page_query(in, system);
+    CHECK((read.finder == &finder && read.arguments == std::vector{argument}));
+    CHECK((read.request.offset == 1 && read.request.limit == 2 && read.request.after == 3 && read.request.scan_limit == 4));
+    CHECK(read.request.sort == std::vector<sort_key>{{0, true}, {{}, false}});
+  }
+  for (const page_query& wrong : {page_query{{false, 99}, {}}, page_query{{true, 99}, {}}, page_query{{}, {0, 1, {{99, false}}}}}) {
+    std::string bytes;
+    put_page_query(bytes, wrong, system);
+    wire::reader in(bytes);
+    CHECK_THROWS_AS(read_page_query(in, system), decode_error);
+  }
+}
+
+}  // namespace crema::cluster::shard_reader_test

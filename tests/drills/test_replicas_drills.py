@@ -1,0 +1,199 @@
+"""More nodes than replicas: a node answers for shards that it does not have, and replicas move as nodes come and go."""
+
+import concurrent.futures
+import itertools
+import json
+import re
+import shutil
+import threading
+
+import pytest
+
+from cluster import Cluster
+from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, set_status, total, wait_until
+
+FIVE = ["n1", "n2", "n3", "n4", "n5"]
+PHONES = [f"010{n:08}" for n in range(12)]
+
+
+@pytest.fixture
+def make_cluster(tmp_path):
+    """Of `names`, the first `founders` begin it, and know only each other."""
+    made = []
+
+    def make(names, shards, replicas, founders=None):
+        cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": shards, "cluster.replicas": replicas}, names=names)
+        made.append(cluster)
+        first = [cluster.nodes[name] for name in names[:founders]]
+        for node in cluster.nodes.values():
+            node.settings["cluster.join"] = ",".join(one.settings["cluster.listen"] for one in first)
+        for node in first:
+            node.launch()
+        cluster.wait_for_members(names[:founders], 60)
+        return cluster
+    yield make
+    for cluster in made:
+        cluster.end()
+
+
+def on_disk(node):
+    """The shards of which it has data."""
+    return {int(shard.name.removeprefix("shard-")) for shard in node.data.glob("shard-*") if not (shard / "no-replica").exists()}
+
+
+def operate(node, *arguments):
+    """Leaders move meanwhile, and may say "ask again"."""
+    wait_until(lambda: run("cluster", *arguments, "--url", node.base).returncode == 0, 30, f"crema cluster {arguments}", pause_s=0.2)
+
+
+def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_node, tmp_path):
+    cluster = make_cluster(FIVE[:4], shards=2, replicas=2)
+    nodes = list(cluster.nodes.values())
+    wait_until(lambda: [on_disk(node) for node in nodes] == [{0}, {0, 1}, {1}, set()], 30, "each has its own shards only")
+    empty = nodes[-1]
+    following = empty.lines("/events?follow=true")
+    orders = [place(node, phone) for phone, node in zip(PHONES, itertools.cycle(nodes))]
+    assert set_status(empty, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
+    nothing_under_way(empty)
+    books_balance(empty)
+
+    def seen(node, path, **headers):
+        answer = node.get(path, headers={"Host": "shop", **headers})
+        return answer.status_code, answer.headers.get("ETag"), answer.text if answer.ok else answer.json()["detail"]
+
+    for path in ["/orders", "/orders?sort=phoneNumber,desc&page=1&size=5", f"/orders/{orders[0]}", f"/orders/{orders[0]}/events", "/orders/999",
+                 "/orders/999/events", f"/drinks/search/findByOrderId?orderId={orders[1]}", "/payments?sort=nothing", "/events?type=Ordered"]:
+        assert len({seen(node, path) for node in nodes}) == 1, path
+    assert len({seen(node, "/orders", Accept="text/csv") for node in nodes}) == 1
+    assert total(empty, "orders") == len(orders)
+    happened = all_events(nodes[1])
+    assert list(itertools.islice((json.loads(line) for line in following if line), len(happened))) == happened
+    grouped = []
+    while batch := (answer := empty.get("/events", params={"group": "billing", "waitMs": 1000 * (len(grouped) < len(happened))})).text.splitlines():
+        grouped += map(json.loads, batch)
+        assert empty.post("/events/acknowledgements", json={"group": "billing", "receipt": answer.headers["Crema-Receipt"]}).status_code == 204
+    assert sorted(grouped, key=lambda event: event["offset"]) == happened
+    stale = [node.patch(f"/orders/{orders[1]}", json={"status": "OrderCanceled"}, headers={"If-Match": '"99"'}) for node in nodes]
+    assert {(answer.status_code, answer.json()["detail"]) for answer in stale} == {(412, stale[1].json()["detail"])}
+
+    shown = run("cluster", "status", "--url", empty.base).stdout
+    assert re.search(r"^n2 +\S.* 0, 1 +up for", shown, re.M) and re.search(r"^n4 +none ", shown, re.M), shown
+    assert [m["replicas"] for m in cluster.status(empty)["nodes"]] == [[0], [0, 1], [1], []]
+
+    made = run("backup", tmp_path / "backup", "--url", empty.base)
+    assert made.returncode == 0, made.stderr
+    assert not [file for node in nodes for file in node.data.glob("shard-*/lent/*")]
+    checked = run("verify", "--data", tmp_path / "backup")
+    assert checked.returncode == 0, checked.stdout
+    alone = make_node(started=False)
+    restored = run("restore", tmp_path / "backup", "--data", alone.data, "--shards", 1)
+    assert restored.returncode == 0, restored.stderr
+    assert len(all_events(alone.start())) == len(happened)
+
+    # One node's directory is not all the data.
+    nodes[0].stop()
+    assert "shard-1: on other nodes" in run("verify", "--data", nodes[0].data).stdout
+    for command in (["restore", nodes[0].data, "--data", tmp_path / "half"], ["cluster", "recover", "--data", nodes[0].data, "--yes"]):
+        refused = run(*command)
+        assert refused.returncode != 0 and "shard-1 has no data" in refused.stderr, refused.stderr
+
+    # It is with what it lacks from another one, as docs/cluster.md says.
+    nodes[2].stop()
+    cluster.end()
+    shutil.rmtree(nodes[0].data / "shard-1")
+    shutil.copytree(nodes[2].data / "shard-1", nodes[0].data / "shard-1")
+    recovered = run("cluster", "recover", "--data", nodes[0].data, "--yes")
+    assert recovered.returncode == 0, recovered.stderr
+    nodes[0].start()
+    assert total(nodes[0], "orders") == len(orders)
+    for name in ("n2", "n3", "n4"):
+        operate(nodes[0], "remove", name)
+    cluster.wait_for_members(["n1"])
+
+
+def test_replicas_move_while_orders_go_on(make_cluster):
+    cluster = make_cluster(FIVE, shards=4, replicas=3, founders=3)
+    n1, n2, n3, n4, n5 = cluster.nodes.values()
+    over, orders = threading.Event(), []
+
+    def customer(at, reads_at):
+        """Asks again only where a node says so."""
+        def answered(ask):
+            return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 30, "an answer")[0]
+
+        for n in itertools.takewhile(lambda _: not over.wait(0.01), itertools.count()):
+            key = {"Idempotency-Key": f"{at.port}-{n}"}
+            placed = answered(lambda: at.post("/orders", json=order_body(PHONES[n % len(PHONES)]), headers=key))
+            assert placed.status_code == 201, placed.text
+            orders.append(placed.headers["Location"].removeprefix(at.base))
+            for path in (placed.headers["Location"].removeprefix(at.base), "/orders?size=1"):
+                found = answered(lambda: reads_at.get(path))
+                assert found.status_code == 200, found.text
+            assert found.json()["page"]["totalElements"] > n
+
+    def have(*shards):
+        wait_until(lambda: [on_disk(node) for node in cluster.running()] == list(shards), 60, f"the nodes have the shards {shards}")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        customers = [pool.submit(customer, n1, n3), pool.submit(customer, n3, n1)]
+        try:
+            n4.launch(), n5.launch()
+            cluster.wait_for_members(FIVE, 60)
+            have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
+            operate(n1, "drain", "n2")
+            have({0, 2, 3}, set(), {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
+            operate(n1, "add", "n2")
+            have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
+            n5.kill9()
+            operate(n3, "remove", "n5")
+            cluster.wait_for_members(FIVE[:4], 60)
+            have({0, 2, 3}, {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
+        finally:
+            over.set()
+        for one in customers:
+            one.result()
+    assert {f"/orders/{number}" for number, _ in all_rows(n4, "orders")} == set(orders)
+    books_balance(n2)
+
+
+def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(make_cluster):
+    cluster = make_cluster(FIVE[:4], shards=2, replicas=0)
+    nodes, orders = list(cluster.nodes.values()), []
+    for replicas, shards in [(3, [{0}, {0, 1}, {0, 1}, {1}]), (0, [{0, 1}] * 4)]:
+        for node in nodes:
+            node.settings["cluster.replicas"] = replicas
+            node.restart()
+            orders += [place(node, phone) for phone in PHONES[:4]]
+        wait_until(lambda: [on_disk(node) for node in nodes] == shards, 60, f"the nodes have the shards {shards}")
+    assert [number for number, _ in all_rows(nodes[0], "orders")] == sorted(orders)
+
+
+def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
+    """n1 is all that cluster.join names. It would found whatever it has no data of."""
+    cluster = make_cluster(FIVE[:2], shards=2, replicas=1, founders=1)
+    n1, n2 = cluster.nodes.values()
+    orders = [place(n1, phone) for phone in PHONES]
+    n2.launch()
+    wait_until(lambda: (on_disk(n1), on_disk(n2)) == ({0}, {1}), 60, "a shard has moved")
+    cluster.end()
+    n1.launch()
+    wait_until(lambda: (cluster.status(n1) or {"shards": [{}]})["shards"][0].get("leader") == "n1", 30, "n1 leads what it has")
+    assert n1.get("/orders").status_code == 503
+    assert not n1.is_ready() and cluster.status(n1)["shards"][1]["leader"] == ""
+    n2.start()
+    wait_until(n1.is_ready)
+    assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
+
+
+def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
+    cluster = make_cluster(FIVE[:4], shards=2, replicas=3)
+    n1, n2, _, n4 = cluster.nodes.values()
+    orders = [place(n4, phone) for phone in PHONES]
+    n1.kill9()
+    shutil.rmtree(n1.data)
+    n1.start()
+    assert on_disk(n1) == {0}
+    cluster.wait_for_members(cluster.nodes, 60)
+    n2.kill9()  # so that n1 is needed
+    orders += [place(n1, phone) for phone in PHONES]
+    assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
