@@ -27,7 +27,12 @@ rejection too_late(bool may_be_done) {
 }  // namespace
 
 command_desk::command_desk(const system_declaration& system, const actors::clock& time, std::uint64_t seed, sender send)
-    : system_(system), types_(system.catalog()), time_(time), send_(std::move(send)), random_(seed), numbers_(random_.next()) {}
+    : system_(system),
+      types_(system.catalog()),
+      time_(time),
+      send_(std::move(send)),
+      life_(actors::random_source(seed).next()),
+      numbers_(seed) {}
 
 leadership command_desk::leader() const {
   const std::lock_guard lock(mutex_);
@@ -63,11 +68,12 @@ void command_desk::set_leader(leadership now) {
   for (const auto number : numbers) pass_on(number);
 }
 
-idempotency_key command_desk::new_key() {
+// One after the other, so that they lie side by side on disk: random ones would each change a page of their own, on every replica.
+idempotency_key command_desk::key_of(std::uint64_t number) const {
   idempotency_key k;
-  for (std::size_t i = 0; i < k.key.size(); i += 8) {
-    const auto n = random_.next();
-    for (std::size_t b = 0; b < 8; ++b) k.key[i + b] = static_cast<std::uint8_t>(n >> (8 * b));
+  for (std::size_t b = 0; b < 8; ++b) {
+    k.key[b] = static_cast<std::uint8_t>(life_ >> (56 - 8 * b));
+    k.key[8 + b] = static_cast<std::uint8_t>(number >> (56 - 8 * b));
   }
   return k;
 }
@@ -85,7 +91,7 @@ void command_desk::pass_on(std::uint64_t number) {
     if (!w.is_here) {
       w.left_process = true;
       w.sent_ms = time_.steady_ms();
-      if (!w.request.idempotency) w.request.idempotency = new_key();
+      if (!w.request.idempotency) w.request.idempotency = key_of(number);
     }
     request = w.request;
     request.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, w.deadline_ms - time_.steady_ms()));

@@ -62,14 +62,14 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   void take_answer(std::uint64_t number, std::uint64_t term, command_answer answer);
   void take_answer(forwarded_answer answer);
   void serve(const std::string& node, forwarded_command command);
-  idempotency_key new_key();
+  idempotency_key key_of(std::uint64_t number) const;
 
   const system_declaration& system_;
   const type_catalog types_;
   const actors::clock& time_;
   const sender send_;
+  const std::uint64_t life_;  // random: no other desk has it
   mutable std::mutex mutex_;
-  actors::random_source random_;
   leadership leader_;
   std::optional<std::int64_t> lost_leader_ms_;  // the last time
   std::unordered_map<std::uint64_t, waiting> waiting_;

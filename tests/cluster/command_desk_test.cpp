@@ -260,6 +260,22 @@ TEST_CASE("command desk: given a context that is stopped on purpose, then the ca
   }
 }
 
+TEST_CASE("command desk: the keys that it gives ascend, and are not those of its next life") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::door>();
+  all.lead(1, "n1", node);
+  for (int i = 0; i < 300; ++i) (void)all.order(*all.n2);
+  all.deliver();
+  all.n2 = all.make("n2", 99);
+  all.lead(1, "n1", node);
+  (void)all.order(*all.n2);
+  all.deliver();
+  REQUIRE(node->asked.size() == 301);
+  const auto key = [&](std::size_t i) { return node->asked[i].idempotency.value().key; };
+  for (std::size_t i = 1; i < 300; ++i) CHECK(key(i - 1) < key(i));
+  CHECK((key(300) < key(0) || key(299) < key(300)));
+}
+
 TEST_CASE("command desk: a leader has just been lost for a second, and not where there never was one") {
   two_nodes all;
   all.lead(1, "", nullptr);
