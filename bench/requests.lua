@@ -2,6 +2,7 @@
 --   post                an order with a random phone number
 --   again PHONES        an order with a random phone number of so many, who come back
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
+--   book                a stay in a hotel's room with a random even number, for a random guest and host
 --   finder PHONES       the page of a random phone number of those that bulk_load gives out
 -- AUTHORIZATION in the environment is sent with each order.
 -- The last line is one of JSON; latencies in ms, errors are answers of 400 and more, and connections that failed.
@@ -16,6 +17,10 @@ local ask = {
   again = function()
     return wrk.format("POST", "/orders", headers, string.format(body, math.random(0, highest - 1)))
   end,
+  book = function()
+    local stay = '{"roomId":%d,"price":1000,"startDate":20210505,"endDate":20210506,"guestId":%d,"hostId":%d}'
+    return wrk.format("POST", "/books", headers, string.format(stay, 2 * math.random(1, 2 ^ 40), math.random(1, 10000), math.random(1, 10000)))
+  end,
   get = function()
     return wrk.format("GET", "/orders/" .. math.random(1, highest))
   end,
@@ -28,7 +33,7 @@ local ask = {
 
 function init(arguments)
   math.randomseed(tonumber(arguments[1]))
-  request = assert(ask[arguments[2]], "post, again, get or finder")
+  request = assert(ask[arguments[2]], "post, again, book, get or finder")
   highest = tonumber(arguments[3]) or 1
 end
 

@@ -64,12 +64,21 @@ def draw_in_flight(row, file):
     save(figure, file)
 
 
+def draw_scale(row, file):
+    figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
+    for axes, what in zip(panels, ("orders", "reads")):
+        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ")]
+        measured = [(1, 1), *((int(m["name"].split()[2]), m["median"]) for m in found)]
+        panel(axes, what.capitalize(), "nodes", "times one node alone", {"measured": measured, "goal": [(1, 1), *row["detail"][what]]})
+    save(figure, file)
+
+
 def draw_profile(row, file):
     title = "POST /orders, 100 connections: samples of the node's processor time"
     file.write_text(flame.to_svg(row["detail"]["folded"], title), encoding="utf-8")
 
 
-CHARTS = {"curve": draw_curve, "growth": draw_growth, "inflight": draw_in_flight, "profile": draw_profile}
+CHARTS = {"curve": draw_curve, "growth": draw_growth, "inflight": draw_in_flight, "profile": draw_profile, "scale": draw_scale}
 
 
 def main(arguments):

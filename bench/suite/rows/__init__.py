@@ -1,6 +1,6 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import access, again, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances, kafka, pages, post, profile, rival, scale, single, stored
+from suite.rows import access, again, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances, kafka, messages, pages, post, profile, rival, scale, single, stored
 
 ROWS = {
     "post": post.measure,
@@ -22,6 +22,7 @@ ROWS = {
     "failover": cluster.measure_failover,
     "newcomer": cluster.measure_newcomer,
     "scale": scale.measure,
+    "messages": messages.measure,
     "instances": instances.measure,
     "copy": copy.measure,
     "kafka": kafka.measure,

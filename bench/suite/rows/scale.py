@@ -11,14 +11,16 @@ from suite.load import Wrk, faultless
 from suite.pairs import measure_in_turn
 from suite.servers import node
 
-SHARE = 0.33
+SHARES = {3: 0.33, 6: 0.2}  # of a core, by the number of nodes: on two cores, the load tool needs what is left
+LOADS = {"orders": ["post"], "reads": ["get", 500]}
+GOALS = {"orders": {3: 1.6, 6: 3}, "reads": {3: 2.4, 6: 4.5}}
 PERIOD_US = 10_000
 GROUPS = pathlib.Path("/sys/fs/cgroup")
 
 
 @contextlib.contextmanager
-def held(nodes):
-    """Each to SHARE of a core."""
+def held(nodes, share):
+    """Each to this share of a core."""
     made = []
     try:
         for number, one in enumerate(nodes):
@@ -27,10 +29,10 @@ def held(nodes):
             group.mkdir(exist_ok=True)
             made.append(group)
             if (group / "cpu.max").exists():
-                (group / "cpu.max").write_text(f"{int(SHARE * PERIOD_US)} {PERIOD_US}")
+                (group / "cpu.max").write_text(f"{int(share * PERIOD_US)} {PERIOD_US}")
             else:
                 (group / "cpu.cfs_period_us").write_text(str(PERIOD_US))
-                (group / "cpu.cfs_quota_us").write_text(str(int(SHARE * PERIOD_US)))
+                (group / "cpu.cfs_quota_us").write_text(str(int(share * PERIOD_US)))
             (group / "cgroup.procs").write_text(str(one.process.pid))
         yield
     except OSError as error:
@@ -57,10 +59,12 @@ def all_at_once(ports, what, seed, seconds):
     return sum(result.per_second for result in results)
 
 
-def measure(bench):
+def measure_with(bench, count, share):
+    """{what: [ratio of each round]}"""
     directory = bench.directory / "scale"
     shutil.rmtree(directory, ignore_errors=True)
-    cluster = Cluster(directory, settings={**bench.settings, "cluster.shards": 3})
+    settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
+    cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
     try:
         with node(bench.directory / "alone", bench.settings) as alone:
             cluster.start()
@@ -68,14 +72,18 @@ def measure(bench):
             ports = [one.port for one in cluster.nodes.values()]
             for door in (alone.port, ports[0]):
                 all_at_once([door], ["post"], 1, 2)  # some rows to read
-            with held([alone, *cluster.nodes.values()]):
-                ratios = {what[0]: [three / one for one, three in measure_in_turn(
-                    bench, f"scale, {what[0]}", lambda n, s, what=what: all_at_once([alone.port], what, n, s),
-                    lambda n, s, what=what: all_at_once(ports, what, n, s))] for what in (["post"], ["get", 500])}
+            with held([alone, *cluster.nodes.values()], share):
+                return {name: [many / one for one, many in measure_in_turn(
+                    bench, f"scale, {name} of {count}", lambda n, s, what=what: all_at_once([alone.port], what, 10 * n, s),
+                    lambda n, s, what=what: all_at_once(ports, what, 10 * n, s))] for name, what in LOADS.items()}
     finally:
         cluster.end()
         shutil.rmtree(directory, ignore_errors=True)
-    return RowResult("scale", [
-        Metric("orders of three nodes / one alone", "", ratios["post"], at_least(1.6)),
-        Metric("reads of three nodes / one alone", "", ratios["get"], at_least(2.4)),
-    ])
+
+
+def measure(bench):
+    metrics = []
+    for count, share in SHARES.items():
+        for what, ratios in measure_with(bench, count, share).items():
+            metrics.append(Metric(f"{what} of {count} nodes / one alone", "", ratios, at_least(GOALS[what][count])))
+    return RowResult("scale", metrics, detail={what: list(goals.items()) for what, goals in GOALS.items()})
