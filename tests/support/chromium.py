@@ -21,6 +21,7 @@ expect.set_options(timeout=WAIT_MS)
 def chromium():
     """A browser without a window; gone at the end."""
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        # Its error page would load the address again after a second, and so interrupt a test that does.
+        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-auto-reload"])
         yield browser
         browser.close()
