@@ -245,6 +245,7 @@ void replica::apply(const entry& e) {
     const auto row = encode(row_);
     storage::append_change(changes, {table::applied, row_key, row});
   }
+  parts_.on_applying(e.index);
   store_->apply(e.index, changes);
   applied_ = e.index;
   parts_.on_applied(e.payload);

@@ -52,6 +52,8 @@ struct replica_parts {
   bool only_member = false;                ///< whoever else was a member is none any more: make_only_member
   std::function<void(outgoing)> send;
   std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
+  /// The entry of this index is committed, and readers of the state are about to see it.
+  std::function<void(std::uint64_t index)> on_applying = [](std::uint64_t) {};
   /// The state has these changes, and none behind them.
   std::function<void(std::string_view changes)> on_applied = [](std::string_view) {};
 };

@@ -63,8 +63,8 @@ shard_host::shard_host(host_parts parts)
     lease_.answered(s.read);
     reads_.answer(s.read, s.index);
   };
+  r.on_applying = [this](std::uint64_t index) { readable_up_to_ = index; };
   r.on_applied = [this](std::string_view changes) {
-    applied_ = replica_->applied();
     if (!asks_for_digest(changes)) return;
     if (replica_->agreement().status().committed > replica_->applied() + 100) return;  // it catches up: nobody waits for this digest
     const auto now = replica_->state().read();
@@ -263,9 +263,9 @@ void shard_host::look_at_nodes() {
     if (l.answers_as != l.node && (l.answers_as == parts_.owner.node || is_up(l.answers_as))) links_->remove_peer(l.node);
   if (replica_->cluster() == 0 && !news_)
     return;  // one that begins anew reaches the others as its old state knew them, until it has theirs
-  const std::lock_guard lock(shown_mutex_);
   for (const auto& [name, row] : shown_.nodes)
     if (!nodes.contains(name) && addresses_.erase(name) > 0) links_->remove_peer(name);
+  const std::lock_guard lock(shown_mutex_);
   shown_.nodes = std::move(nodes);
   shown_.drained = std::move(drained);
 }
@@ -369,7 +369,7 @@ bool shard_host::answer_by_lease(const std::string& node, std::string_view messa
   const auto [question, index] = decode_read(message);
   if (index || since_boot_ms() >= lease_until_ms_ || !is_voter(node)) return false;
   lease_wanted_ = true;
-  (void)links_->send(node, read_channel, encode_read(question, applied_));
+  (void)links_->send(node, read_channel, encode_read(question, readable_up_to_));
   return true;
 } catch (const decode_error&) { return false; }
 
@@ -504,7 +504,9 @@ bool shard_host::takes_requests() const {
   if (shown_.replicas == 0) return votes;
   // Who restarts one node after the other waits for this. So after a start it is not ready while a shard lacks its vote.
   const auto placed = replica_placement{parts_.placement.shard, shown_.replicas}.among(shown_.nodes, shown_.drained);
-  const bool is_missed = shown_.who.voters.size() < placed.size() && std::count(placed.begin(), placed.end(), parts_.owner.node) > 0;
+  const auto has_vote = [this](const auto& n) { return has(shown_.who.voters, n.second.replica); };
+  const bool is_missed = std::count_if(shown_.nodes.begin(), shown_.nodes.end(), has_vote) < std::ssize(placed) &&
+                         std::count(placed.begin(), placed.end(), parts_.owner.node) > 0;
   if (own->second.address == own_.address && (votes ? has_replica_.load() : !is_missed)) has_done_its_part_ = true;
   return has_done_its_part_;
 }

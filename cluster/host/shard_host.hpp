@@ -264,7 +264,7 @@ class shard_host final : public storage::commit_order {
     node_report of;
     std::chrono::steady_clock::time_point at;
   };
-  mutable std::mutex shown_mutex_;  // what status() shows
+  mutable std::mutex shown_mutex_;  // what status() shows. The links' thread takes it, so they are not called under it
   cluster_view shown_;              // without links and reports
   std::map<std::string, told> reports_;
   std::string told_history_;
@@ -278,7 +278,7 @@ class shard_host final : public storage::commit_order {
 
   std::atomic<std::int64_t> current_at_ms_{-1};  // after boot: then the state had all that was acknowledged; -1: not since this began
   std::atomic<bool> state_age_wanted_{false};
-  std::atomic<std::uint64_t> applied_{0};  // of a leader: set before anything is acknowledged that it has
+  std::atomic<std::uint64_t> readable_up_to_{0};  // no reader of a leader's state has seen an entry behind it
   std::atomic<bool> has_replica_{true};
   std::atomic<std::uint64_t> told_next_sequence_{1};
   std::atomic<std::int64_t> lease_until_ms_{0};  // after boot, of lease_

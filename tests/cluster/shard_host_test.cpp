@@ -308,7 +308,7 @@ TEST_CASE("a replica leaves a drained node only once another one votes in its pl
   CHECK_FALSE(t.at("n4").has_replica());
   t.stop("n4");
 
-  REQUIRE(t.change("n3", node_change::drain).empty());
+  REQUIRE(eventually([&] { return t.change("n3", node_change::drain).empty(); }));
   // A node that comes later still is known only after the leader has looked at its replicas again.
   t.start("n5");
   REQUIRE(eventually([&] { return role_of("n5") == "none"; }));

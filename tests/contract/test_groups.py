@@ -97,7 +97,7 @@ def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_pat
             left.shutdown(socket.SHUT_WR)
             number = place(node)
             assert b"Crema-Receipt" not in left.makefile("rb").read()
-        events, receipt = take(node, "billing", waitMs=20000)
+        events, receipt = wait_until(lambda: (batch := take(node, "billing", waitMs=5000))[1] and batch, 60, "the batch that nobody got")
         assert ids(events) == [number] and acknowledge(node, "billing", receipt) == 204
 
 

@@ -16,7 +16,7 @@ import time
 import pytest
 import requests
 
-from cluster import Cluster
+from cluster import Cluster, answered
 from crema import ANSWER_DEADLINE_S, REPOSITORY, id_of, wait_until
 from test_cluster_crash import AsOneNode
 
@@ -112,7 +112,7 @@ class Person:
 
 def history_of_crashes(node, rng):
     """What people ask for, and what they are answered, while one node after the other is killed and started again."""
-    made = [node.session.post(node.base + "/foodCatalogs", json={"name": "egg", "stock": 0, "price": 1}) for _ in range(FOODS)]
+    made = [answered(lambda: node.session.post(node.base + "/foodCatalogs", json={"name": "egg", "stock": 0, "price": 1})) for _ in range(FOODS)]
     foods = [id_of(answer.headers["Location"]) for answer in made]
     people = [Person(number, list(node.cluster.nodes.values()), random.Random(rng.random())) for number in range(len(PATIENCE_S))]
     over = threading.Event()

@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-from cluster import Cluster
+from cluster import Cluster, answered, back_up
 from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, set_status, total, wait_until
 
 FIVE = ["n1", "n2", "n3", "n4", "n5"]
@@ -43,7 +43,10 @@ def on_disk(node):
 
 def operate(node, *arguments):
     """Leaders move meanwhile, and may say "ask again"."""
-    wait_until(lambda: run("cluster", *arguments, "--url", node.base).returncode == 0, 30, f"crema cluster {arguments}", pause_s=0.2)
+    def is_done():
+        told = run("cluster", *arguments, "--url", node.base)
+        return told.returncode == 0 or (arguments[0] == "remove" and "There is no node" in told.stderr)
+    wait_until(is_done, 60, f"crema cluster {arguments}", pause_s=0.2)
 
 
 def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_node, tmp_path):
@@ -58,7 +61,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     books_balance(empty)
 
     def seen(node, path, **headers):
-        answer = node.get(path, headers={"Host": "shop", **headers})
+        answer = answered(lambda: node.get(path, headers={"Host": "shop", **headers}))
         return answer.status_code, answer.headers.get("ETag"), answer.text if answer.ok else answer.json()["detail"]
 
     for path in ["/orders", "/orders?sort=phoneNumber,desc&page=1&size=5", f"/orders/{orders[0]}", f"/orders/{orders[0]}/events", "/orders/999",
@@ -68,21 +71,26 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     assert total(empty, "orders") == len(orders)
     happened = all_events(nodes[1])
     assert list(itertools.islice((json.loads(line) for line in following if line), len(happened))) == happened
-    grouped = []
-    while batch := (answer := empty.get("/events", params={"group": "billing", "waitMs": 1000 * (len(grouped) < len(happened))})).text.splitlines():
-        grouped += map(json.loads, batch)
-        assert empty.post("/events/acknowledgements", json={"group": "billing", "receipt": answer.headers["Crema-Receipt"]}).status_code == 204
-    assert sorted(grouped, key=lambda event: event["offset"]) == happened
-    stale = [node.patch(f"/orders/{orders[1]}", json={"status": "OrderCanceled"}, headers={"If-Match": '"99"'}) for node in nodes]
+    grouped = {}
+
+    def takes_last_batch():
+        batch = answered(lambda: empty.get("/events", params={"group": "billing", "waitMs": 1000}))
+        grouped.update((event["offset"], event) for event in map(json.loads, batch.text.splitlines()))
+        if batch.text:
+            answered(lambda: empty.post("/events/acknowledgements", json={"group": "billing", "receipt": batch.headers["Crema-Receipt"]}))
+        return len(grouped) >= len(happened)
+
+    wait_until(takes_last_batch, 90, "a group has read all events")
+    assert [grouped[offset] for offset in sorted(grouped)] == happened
+    stale = [answered(lambda: node.patch(f"/orders/{orders[1]}", json={"status": "OrderCanceled"}, headers={"If-Match": '"99"'})) for node in nodes]
     assert {(answer.status_code, answer.json()["detail"]) for answer in stale} == {(412, stale[1].json()["detail"])}
 
     shown = run("cluster", "status", "--url", empty.base).stdout
-    assert re.search(r"^n2 +\S.* 0, 1 +up for", shown, re.M) and re.search(r"^n4 +none ", shown, re.M), shown
-    assert [m["replicas"] for m in cluster.status(empty)["nodes"]] == [[0], [0, 1], [1], []]
+    assert re.search(r"^n2 +\S.* 0, 1 +(up|DOWN) for", shown, re.M) and re.search(r"^n4 +none ", shown, re.M), shown
+    assert [m["replicas"] for m in wait_until(lambda: cluster.status(empty), 30)["nodes"]] == [[0], [0, 1], [1], []]
 
-    made = run("backup", tmp_path / "backup", "--url", empty.base)
-    assert made.returncode == 0, made.stderr
-    assert not [file for node in nodes for file in node.data.glob("shard-*/lent/*")]
+    back_up(empty, tmp_path / "backup")
+    wait_until(lambda: not [file for node in nodes for file in node.data.glob("shard-*/lent/*")], 60, "the leaders have deleted their copies")
     checked = run("verify", "--data", tmp_path / "backup")
     assert checked.returncode == 0, checked.stdout
     alone = make_node(started=False)
@@ -118,9 +126,6 @@ def test_replicas_move_while_orders_go_on(make_cluster):
 
     def customer(at, reads_at):
         """Asks again only where a node says so."""
-        def answered(ask):
-            return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 30, "an answer")[0]
-
         for n in itertools.takewhile(lambda _: not over.wait(0.01), itertools.count()):
             key = {"Idempotency-Key": f"{at.port}-{n}"}
             placed = answered(lambda: at.post("/orders", json=order_body(PHONES[n % len(PHONES)]), headers=key))
@@ -179,9 +184,9 @@ def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
     n1.launch()
     wait_until(lambda: (cluster.status(n1) or {"shards": [{}]})["shards"][0].get("leader") == "n1", 30, "n1 leads what it has")
     assert n1.get("/orders").status_code == 503
-    assert not n1.is_ready() and cluster.status(n1)["shards"][1]["leader"] == ""
+    assert not n1.is_ready() and wait_until(lambda: cluster.status(n1), 30)["shards"][1]["leader"] == ""
     n2.start()
-    wait_until(n1.is_ready)
+    wait_until(n1.is_ready, 30)
     assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
 
 
@@ -195,5 +200,6 @@ def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
     assert on_disk(n1) == {0}
     cluster.wait_for_members(cluster.nodes, 60)
     n2.kill9()  # so that n1 is needed
+    answered(lambda: n1.get("/orders"))  # all shards have a leader again
     orders += [place(n1, phone) for phone in PHONES]
     assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)

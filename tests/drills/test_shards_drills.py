@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from cluster import NAMES, Cluster
+from cluster import NAMES, Cluster, back_up
 from crema import all_events, all_rows, books_balance, id_of, order_body, place, run, set_status, total, wait_until
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -68,7 +68,7 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     books_balance(n2)
     assert sum(months(n1).values()) == sum(sums.values()) + 1000 * (len(new) - 1)
 
-    assert run("backup", tmp_path / "backup", "--url", n3.base).returncode == 0
+    back_up(n3, tmp_path / "backup")
     happened = len(all_events(n1))
     cluster.end()
     restore(tmp_path / "backup", tmp_path / "one", "--shards", "1")

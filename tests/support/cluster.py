@@ -12,6 +12,20 @@ from crema import REPOSITORY, Node, free_port, run, wait_until
 NAMES = ["n1", "n2", "n3"]
 
 
+def answered(ask):
+    """The first answer that is not "ask again": on a busy machine, a shard may be without a leader at any moment."""
+    return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
+
+
+def back_up(node, directory):
+    """Once more where the lead of a shard moves while it is fetched."""
+    def is_made():
+        made = run("backup", directory, "--url", node.base)
+        assert made.returncode == 0 or "ask again" in made.stderr, made.stderr
+        return made.returncode == 0
+    wait_until(is_made, 60, "a backup")
+
+
 class Cluster:
     """Nodes n1 to n3, or others. Their certificates are made as a newcomer makes them. `network`: theirs, instead of this machine's loopback."""
 

@@ -299,7 +299,11 @@ def sum_of(node, phone, month):
 
 def nothing_under_way(node):
     """Waits until no durable message waits for its receiver."""
-    wait_until(lambda: not any(c.get("outbox", 0) for c in node.get("/actuator/contexts", headers=node.as_manager).json()), 60, "nothing is under way")
+    def rests():
+        answer = node.get("/actuator/contexts", headers=node.as_manager)
+        return answer.ok and not any(c.get("outbox", 0) for c in answer.json())
+
+    wait_until(rests, 60, "nothing is under way")
 
 
 def books_balance(node, deadline_s=60):
