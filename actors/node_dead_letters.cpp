@@ -3,7 +3,6 @@
 
 #include "actors/node_parts.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "storage/journal/journal_writer.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -19,7 +19,7 @@
 #include "base/process/random.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "behaviors/systems.hpp"
 #include "config/explain.hpp"
 #include "config/settings.hpp"

@@ -1,4 +1,4 @@
-// What libraries know of phone numbers (libphonenumber), currencies (ICU) and time zones, for behaviors/core/text_formats.hpp.
+// What libraries know of phone numbers (libphonenumber), currencies (ICU) and time zones, for crema::text_formats.
 //
 // A phone number of the shop's country is stored as it is dialled there, "01012345678"; any other as E.164 has it, "+4915123456789". It has
 // to have a length that its country has. Whether it is in use is not asked: a distribution's numbering plans are years old.

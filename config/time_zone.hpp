@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::config {
 

@@ -163,7 +163,7 @@ class Layering(unittest.TestCase):
         self.assertFalse(found, "\n" + "\n".join(found))
 
     def test_there_is_something_to_look_at(self):
-        self.assertTrue((ROOT / "behaviors" / "core" / "value.hpp").is_file())
+        self.assertTrue((ROOT / "behaviors" / "core" / "record.hpp").is_file())
 
 
 class Canaries(unittest.TestCase):

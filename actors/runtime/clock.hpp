@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::actors {
 

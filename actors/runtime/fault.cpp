@@ -175,7 +175,7 @@ result<fault> make_fault(fault_request asked, const system_declaration& system, 
 
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random) {
-  auto read = from_json(type_of<fault_request>(), fields);
+  auto read = read_record(type_of<fault_request>(), fields);
   if (!read) return read.why();
   return make_fault(*read->as<fault_request>(), system, partitions, random);
 }

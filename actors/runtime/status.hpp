@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "actors/runtime/circuit_breaker.hpp"
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 #include "storage/tables/used_numbers.hpp"
 
 namespace crema::actors {

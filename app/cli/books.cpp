@@ -5,7 +5,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::cli {
 

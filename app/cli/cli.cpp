@@ -10,7 +10,6 @@
 #include "app/cli/remote.hpp"
 #include "app/cli/trace.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "config/explain.hpp"
 #include "config/shapes.hpp"
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 #include "config/load.hpp"
 #include "config/registry.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "app/cli/terminal.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::cli {
 

@@ -9,7 +9,7 @@
 #include <ostream>
 #include <string_view>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::cli {

@@ -9,7 +9,6 @@
 
 #include "app/cli/terminal.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 
 namespace crema::cli {
 

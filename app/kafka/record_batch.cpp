@@ -6,7 +6,7 @@
 
 #include "app/kafka/codec/crema_kafka.h"
 #include "behaviors/core/codec.hpp"
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/text.hpp"
 #include "http/message/compression.hpp"
 #include "http/resources/feed.hpp"
 

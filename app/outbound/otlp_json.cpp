@@ -5,7 +5,7 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::outbound {
 

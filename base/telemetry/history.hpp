@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::telemetry {
 

@@ -21,7 +21,6 @@
 #include "base/telemetry/log_file.hpp"
 #include "base/telemetry/log_queue.hpp"
 #include "behaviors/core/text.hpp"
-#include "behaviors/core/text_appender.hpp"
 
 namespace crema::telemetry {
 

@@ -17,7 +17,6 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/http_exchange.hpp"
 #include "behaviors/core/trace_context.hpp"
 
 namespace crema::telemetry {

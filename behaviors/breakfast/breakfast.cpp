@@ -8,6 +8,7 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
+#include "behaviors/core/system_builder.hpp"
 
 namespace crema::breakfast {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::breakfast {
 

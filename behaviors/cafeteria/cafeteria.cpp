@@ -11,6 +11,7 @@
 #include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "behaviors/cafeteria/shop.hpp"
+#include "behaviors/core/system_builder.hpp"
 
 namespace crema::cafeteria {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::cafeteria {

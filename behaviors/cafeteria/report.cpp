@@ -1,7 +1,7 @@
 #include "behaviors/cafeteria/report.hpp"
 
 #include "behaviors/cafeteria/shop.hpp"
-#include "behaviors/core/sums.hpp"
+#include "behaviors/core/stored.hpp"
 
 namespace crema::cafeteria {
 

@@ -4,7 +4,7 @@
 #include <bit>
 #include <type_traits>
 
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema {
 

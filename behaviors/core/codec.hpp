@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "behaviors/core/value.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema {
 

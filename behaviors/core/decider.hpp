@@ -10,7 +10,7 @@
 //   if (!g.reply<payment_approved>()) return ask<approve_payment>(c).undone_by<void_payment>();
 //   return record_event<ordered>(c, create_time{g.now});
 //
-// Events, commands and replies are composed of what is written between the brackets (facts.hpp), or given as they are: ask(command).
+// Events, commands and replies are composed of what is written between the brackets (record.hpp), or given as they are: ask(command).
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@
 #include <variant>
 #include <vector>
 
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/result.hpp"
 
 namespace crema {

@@ -4,6 +4,9 @@
 #include <set>
 #include <stdexcept>
 
+#include "behaviors/core/system_builder.hpp"
+#include "behaviors/core/text.hpp"
+
 namespace crema {
 
 namespace {
@@ -115,18 +118,6 @@ std::string_view name_of(const verb_declaration& v) noexcept {
     case verb::patch: break;
   }
   return v.status.empty() ? "change" : std::string_view(v.status);
-}
-
-const field_spec* record_type::find(std::string_view field_name) const noexcept {
-  for (const auto& f : fields)
-    if (f.name == field_name || std::find(f.aliases.begin(), f.aliases.end(), field_name) != f.aliases.end()) return &f;
-  return nullptr;
-}
-
-const field_spec* changed_since(const as_read& sent, const void* present) {
-  for (const auto at : sent.fields)
-    if (const auto& f = sent.row.type().fields[at]; f.get(sent.row.data()) != f.get(present)) return &f;
-  return nullptr;
 }
 
 const command_handler* context_declaration::handler_of(const record_type& command) const noexcept {
@@ -299,6 +290,32 @@ system_declaration system_builder::build() && {
     for (const auto& e : b.entries)
       if (e.side == book_side::left) b.context = system_.recorder_of(*e.event)->index;
   return std::move(system_);
+}
+
+std::optional<std::string> text_formats::respelled(const field_spec& f, const scalar& s) const {
+  const auto* const text = std::get_if<std::string_view>(&s);
+  if (!parse || f.format == text_format::any || text == nullptr) return std::nullopt;
+  auto parsed = parse(f.format, *text);
+  return parsed && *parsed != *text ? std::optional(std::move(*parsed)) : std::nullopt;
+}
+
+bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) const {
+  if (a == b) return true;
+  const auto x = respelled(f, a), y = respelled(f, b);
+  return (x ? scalar(*x) : a) == (y ? scalar(*y) : b);
+}
+
+result<value> text_formats::canonical(value command) const {
+  for (const auto& f : command.type().fields) {
+    if (!parse || f.format == text_format::any) continue;
+    const auto sent = f.get(command.data());
+    const auto* const text = std::get_if<std::string_view>(&sent);
+    if (text == nullptr) continue;
+    const auto parsed = parse(f.format, *text);
+    if (!parsed) return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " must " + parsed.why().detail + ".");
+    if (*parsed != *text) command = command.with(f, *parsed);
+  }
+  return command;
 }
 
 }  // namespace crema

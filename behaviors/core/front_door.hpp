@@ -19,12 +19,41 @@
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
-#include "behaviors/core/other_nodes.hpp"
 #include "behaviors/core/result.hpp"
 #include "behaviors/core/stored.hpp"
 #include "behaviors/core/trace_context.hpp"
 
 namespace crema {
+
+/// An operator's HTTP request, authorised by the node that received it.
+struct node_request {
+  std::string method, target, body;
+  std::string base;  ///< "https://shop.example": what links in the answer begin with
+};
+struct node_answer {
+  unsigned status = 0;
+  std::string content_type, headers, body;
+};
+using node_answers = std::function<void(result<node_answer>)>;
+
+/// The other nodes that serve a system: for what operators ask, and only the node that leads can answer. Nothing waits.
+class other_nodes {
+ public:
+  virtual ~other_nodes() = default;
+
+  /// The actors run on another node, or on none.
+  virtual bool lead() const = 0;
+  /// This node knows who leads.
+  virtual bool has_leader() const { return true; }
+  /// `done` is called once, on any thread. Refused: nobody leads, or the answer was lost, and whether it was carried out is not known.
+  virtual void ask_leader(const node_request& asked, node_answers done) = 0;
+  /// Of all others that can be reached. Who does not answer in time is left out.
+  virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) = 0;
+
+  using handler = std::function<void(node_request, std::function<void(node_answer)> done)>;
+  /// Who answers what other nodes ask of this one; it must not block. {}: nobody any more, once this returns.
+  virtual void answer_by(handler h) = 0;
+};
 
 inline const resource_declaration& resource_of(const system_declaration& system, collection_ref c) {
   return c.view ? system.views[c.index].resource : *system.contexts[c.index].resource;

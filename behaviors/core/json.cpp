@@ -8,7 +8,6 @@
 #include <cstdlib>
 
 #include "behaviors/core/text.hpp"
-#include "behaviors/core/text_appender.hpp"
 
 namespace crema {
 

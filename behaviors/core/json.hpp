@@ -1,6 +1,9 @@
-// The JSON form of a record: at the edge only.
+// JSON: between text and documents, and the JSON form of records and times, for the edge only. json.cpp writes, json_read.cpp reads.
+//
+// Nobody else calls the library's parse() or dump(): each unit that did would compile them again. Pure; any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
@@ -8,11 +11,28 @@
 #include <utility>
 #include <vector>
 
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/result.hpp"
-#include "behaviors/core/text_appender.hpp"
-#include "behaviors/core/value.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema {
+
+/// A caller's text: nothing in it is taken for something else. The parser does not recurse, so the depth bounds memory only.
+/// Refused (malformed): what is not JSON in UTF-8, is nested deeper, or names a member of an object twice, at any depth.
+/// A number that is not a whole one of 64 bits is a binary value of its characters, as a double would round it: see number_text().
+result<nlohmann::json> parse_json(std::string_view text, std::size_t depth_max);
+
+/// The characters of a number that parse_json kept; empty for anything else.
+std::string_view number_text(const nlohmann::json& j);
+
+/// What a program has written. Where it is no JSON, the document is_discarded(), or the library's parse_error is thrown.
+nlohmann::json json_or_discarded(std::string_view text);
+nlohmann::json json_or_throw(std::string_view text);
+
+/// On one line, or indented by so many spaces. Bytes that are not UTF-8 become U+FFFD.
+std::string dump_json(const nlohmann::json& document, int indent = -1);
+/// On one line, with all escaped that is not ASCII.
+std::string dump_ascii_json(const nlohmann::json& document);
 
 /// 0000-01-01T00:00:00.000Z … 9999-12-31T23:59:59.999Z: what a four-digit year can say. Input beyond is refused; a stored time
 /// beyond (only damaged data has one) is written as the nearest that can be.
@@ -48,9 +68,9 @@ void append_json_fields(text_appender& out, const record_type& type, const void*
 /// `ignored` are names that may be there and mean nothing here (the status of a PATCH that chose the command).
 /// `shown`: the aggregate as the sender reads it. What it shows and the command cannot change may be sent back: null means nothing, and
 /// what else was sent is in `as_read`.
-result<value> from_json(const record_type& type, const nlohmann::json& object, const std::vector<std::string_view>& ignored = {});
-result<std::pair<value, as_read>> from_json(const record_type& type, const record_type& shown, const nlohmann::json& object,
-                                            const std::vector<std::string_view>& ignored);
+result<value> read_record(const record_type& type, const nlohmann::json& object, const std::vector<std::string_view>& ignored = {});
+result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const nlohmann::json& object,
+                                              const std::vector<std::string_view>& ignored);
 
 /// A scalar from a query parameter or any other text, as field `f` wants it. The result may view `text`.
 /// Checks the form and what a key can carry (longest length, no control characters), not the field's other limits: a search for

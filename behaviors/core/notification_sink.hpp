@@ -9,7 +9,6 @@
 #include <string>
 
 #include "behaviors/core/declaration.hpp"
-#include "behaviors/core/http_exchange.hpp"
 #include "behaviors/core/trace_context.hpp"
 
 namespace crema {

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/trace_context.hpp"
-#include "behaviors/core/value.hpp"
 
 namespace crema {
 
@@ -90,5 +90,14 @@ struct event_page {
   bool waits = false;                    ///< more is durable, and may be told once other shards have come as far: somebody is woken then
   std::shared_ptr<history_trail> trail;  ///< for the query of the next page; there may be none
 };
+
+struct finder_declaration;
+
+/// Stops at the limits of the type instead of wrapping around.
+std::int64_t saturating_add(std::int64_t a, std::int64_t b) noexcept;
+
+/// What `.sum(…)` declares: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped
+/// by, and the sum of each other integer that cannot be null. The rest is null.
+std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 
 }  // namespace crema

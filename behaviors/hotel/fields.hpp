@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::hotel {
 

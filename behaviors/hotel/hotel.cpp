@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "behaviors/core/system_builder.hpp"
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
 #include "behaviors/hotel/calendar.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::preorder {
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "behaviors/core/system_builder.hpp"
 #include "behaviors/preorder/my_reservation.hpp"
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"

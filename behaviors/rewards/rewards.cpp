@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "behaviors/core/system_builder.hpp"
 #include "behaviors/rewards/gift.hpp"
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/mypage.hpp"

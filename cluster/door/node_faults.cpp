@@ -8,7 +8,6 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/codec.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 
 namespace crema::cluster {
 
@@ -65,7 +64,7 @@ bool node_faults::is_between_nodes(const json& fields) const {
 }
 
 result<node_faults::fault> node_faults::understand(const json& fields) const {
-  const auto read = from_json(type_of<node_fault_request>(), fields);
+  const auto read = read_record(type_of<node_fault_request>(), fields);
   if (!read) return read.why();
   fault f;
   f.asked = *read->as<node_fault_request>();

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/other_nodes.hpp"
+#include "behaviors/core/front_door.hpp"
 
 namespace crema::cluster {
 

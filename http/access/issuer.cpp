@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 

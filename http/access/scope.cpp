@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 
 namespace crema::http {
 

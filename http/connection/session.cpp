@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/text.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/message/uri.hpp"
 

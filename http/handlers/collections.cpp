@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/sums.hpp"
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/stored.hpp"
+#include "behaviors/core/text.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/permissions.hpp"
 #include "http/identity/claims.hpp"

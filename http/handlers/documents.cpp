@@ -1,7 +1,7 @@
 // What describes the system: links, schemas, the OpenAPI document, problems; and the pages for browsers.
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/paths.hpp"
 #include "http/message/forwarded.hpp"

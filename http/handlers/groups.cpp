@@ -1,7 +1,7 @@
 // Consumer groups by HTTP: batches and their acknowledgements, and what operators see of them. docs/http.md.
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/feed/batches.hpp"
 #include "http/handlers/handlers.hpp"

@@ -1,7 +1,7 @@
 // What operators do: contexts, nodes, dead letters, backups, faults.
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/resources/commands.hpp"
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"
 #include "http/handlers/paths.hpp"

@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/permissions.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"

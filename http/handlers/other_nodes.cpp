@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/router.hpp"
 

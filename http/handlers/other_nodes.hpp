@@ -6,7 +6,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "behaviors/core/other_nodes.hpp"
+#include "behaviors/core/front_door.hpp"
 #include "http/handlers/action.hpp"
 
 namespace crema::http {

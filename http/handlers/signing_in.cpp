@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "http/access/page_origin.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/handlers/handlers.hpp"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::identity {
 

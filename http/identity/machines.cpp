@@ -8,7 +8,7 @@
 #include <limits>
 #include <stdexcept>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"

@@ -10,7 +10,7 @@
 #include <stdexcept>
 
 #include "base/process/freed.hpp"
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 

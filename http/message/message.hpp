@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "behaviors/core/field.hpp"
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/stored.hpp"
 #include "behaviors/core/trace_context.hpp"
 

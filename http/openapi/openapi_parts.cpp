@@ -3,7 +3,7 @@
 #include <cctype>
 #include <map>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/access/session_cookie.hpp"
 #include "http/message/problem.hpp"
 

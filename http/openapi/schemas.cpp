@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 
 namespace crema::http {
 

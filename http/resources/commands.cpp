@@ -6,7 +6,6 @@
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "http/message/etag.hpp"
 #include "http/message/negotiate.hpp"
 #include "http/message/uri.hpp"
@@ -186,7 +185,7 @@ command_or_problem bodied_command(const server_settings& settings, const text_fo
   const auto& row = *entry.declared->row;
   if (auto p = check_id(*chosen->command, entry, body, command.id)) return std::move(*p);
   if (chosen->command->find("id") == nullptr && row.find("id") == nullptr) ignored.emplace_back("id");
-  auto made = from_json(*chosen->command, row, body, ignored);
+  auto made = read_record(*chosen->command, row, body, ignored);
   if (!made) return to_problem(made.why());
   command.command = std::move(made->first);
   command.read_only = std::move(made->second);

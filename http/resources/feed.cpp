@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema::http {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/text_appender.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema::http {
 

@@ -13,8 +13,8 @@
 
 #include "behaviors/core/codec.hpp"
 #include "behaviors/core/placement.hpp"
+#include "behaviors/core/record.hpp"
 #include "behaviors/core/stored.hpp"
-#include "behaviors/core/value.hpp"
 
 namespace crema::storage {
 

@@ -1,3 +1,4 @@
+#include "behaviors/core/system_builder.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::testing {

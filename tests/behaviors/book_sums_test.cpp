@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <utility>
 
+#include "behaviors/core/system_builder.hpp"
 #include "tests/support/chance.hpp"
 
 namespace crema::book_sums_test {

@@ -1,5 +1,5 @@
 // A declaration is checked before anything starts: each mistake has a sentence, a good system has none.
-#include "behaviors/core/declaration.hpp"
+#include "behaviors/core/system_builder.hpp"
 
 #include <catch2/catch.hpp>
 #include <stdexcept>

@@ -1,5 +1,5 @@
 // Records put together from fields, and what comes with them: composing one of others, and the usual ways to decide and to evolve.
-#include "behaviors/core/facts.hpp"
+#include "behaviors/core/record.hpp"
 
 #include <catch2/catch.hpp>
 #include <string>

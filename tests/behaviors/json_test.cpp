@@ -62,7 +62,7 @@ json with(const char* name, json v) {
   return j;
 }
 
-result<value> read(const json& j) { return crema::from_json(type_of<cup>(), j); }
+result<value> read(const json& j) { return read_record(type_of<cup>(), j); }
 
 cup good(const json& j) {
   const auto read_value = read(j);
@@ -268,8 +268,8 @@ TEST_CASE("json: an unknown field is named with the nearest known one") {
   CHECK(bad(with("colour", 1)).detail.find("; the fields are 'phoneNumber', 'qty'") != std::string::npos);
   CHECK(bad(with("colour", 1)).detail.find("secret") == std::string::npos);
   CHECK(bad(with(std::string(70000, 'x').c_str(), 1)).detail.size() < 400);
-  CHECK(crema::from_json(type_of<cup>(), with("colour", 1), {"colour"}).ok());
-  CHECK(crema::from_json(type_of<empty_record>(), json{{"a", 1}}).why().detail == "There is no field 'a'; leave it out.");
+  CHECK(read_record(type_of<cup>(), with("colour", 1), {"colour"}).ok());
+  CHECK(read_record(type_of<empty_record>(), json{{"a", 1}}).why().detail == "There is no field 'a'; leave it out.");
 }
 
 TEST_CASE("json: a required field must be there, and null is not there") {

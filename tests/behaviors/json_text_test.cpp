@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "behaviors/core/json_text.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::json_text_test {
 

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "behaviors/core/declaration.hpp"
+#include "behaviors/core/system_builder.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::placement_test {

@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   r.body.assign(reinterpret_cast<const char*>(data) + 1, size - 1);
   const auto body = http::parse_body(r, depth_max);
   if (!std::holds_alternative<nlohmann::json>(body)) return 0;
-  const auto made = crema::from_json(type, std::get<nlohmann::json>(body));
+  const auto made = read_record(type, std::get<nlohmann::json>(body));
   if (!made) {
     fuzz::require(!made.why().detail.empty(), "a refusal says why");
     return 0;

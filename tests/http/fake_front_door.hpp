@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "behaviors/core/front_door.hpp"
+#include "behaviors/core/system_builder.hpp"
 
 namespace fake {
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "behaviors/core/system_builder.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include "behaviors/core/system_builder.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/journal/journal_writer.hpp"
 #include "storage/memory/memory_store.hpp"

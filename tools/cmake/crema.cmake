@@ -67,7 +67,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # By itself it collects its garbage from 128 MiB on, several times for each unit.
   target_compile_options(crema_flags INTERFACE --param=ggc-min-heapsize=786432)
 endif()
-# A record is given as one list of values, though its parts are structs of their own (behaviors/core/facts.hpp). g++ warns of that only on request.
+# A record is given as one list of values, though its parts are structs of their own (behaviors/core/record.hpp). g++ warns of that only on request.
 target_compile_options(crema_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-missing-braces>)
 target_link_libraries(crema_flags INTERFACE Threads::Threads)
 find_program(MOLD mold)

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/value.hpp"
+#include "behaviors/core/record.hpp"
 
 namespace crema::outbound {
 

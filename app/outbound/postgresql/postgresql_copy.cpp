@@ -4,7 +4,6 @@
 
 #include "app/outbound/postgresql/columns.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/json_text.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::outbound {

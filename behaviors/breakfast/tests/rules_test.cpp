@@ -122,33 +122,33 @@ TEST_CASE("breakfast customer: a partial change cannot set anything to null, a r
   const auto& change = type_of<change_customer>();
   for (const auto& f : change.fields) {
     INFO(f.name);
-    CHECK(invalid(crema::from_json(change, json{{std::string(f.name), nullptr}}), f.name));
+    CHECK(invalid(read_record(change, json{{std::string(f.name), nullptr}}), f.name));
   }
-  const auto none = crema::from_json(change, json::object());
+  const auto none = read_record(change, json::object());
   REQUIRE(none.ok());
   CHECK(same(as<change_customer>(*none), change_customer{}));
-  const auto one = crema::from_json(change, json{{"age", 45}});
+  const auto one = read_record(change, json{{"age", 45}});
   REQUIRE(one.ok());
   CHECK(same(as<change_customer>(*one), change_customer{new_contact{.age = 45}}));
 
   const auto& replace = type_of<replace_customer>();
-  const auto nulls = crema::from_json(replace, json{{"name", "Bea"}, {"phone", nullptr}, {"address", nullptr}, {"age", nullptr}});
+  const auto nulls = read_record(replace, json{{"name", "Bea"}, {"phone", nullptr}, {"address", nullptr}, {"age", nullptr}});
   REQUIRE(nulls.ok());
   CHECK(same(as<replace_customer>(*nulls), replace_customer{name{"Bea"}, contact{}}));
-  CHECK(invalid(crema::from_json(replace, json{{"name", nullptr}}), "name"));
-  CHECK(invalid(crema::from_json(replace, json::object()), "name"));
+  CHECK(invalid(read_record(replace, json{{"name", nullptr}}), "name"));
+  CHECK(invalid(read_record(replace, json::object()), "name"));
 }
 
 TEST_CASE("breakfast customer: limits hold for a partial change as for a whole customer") {
   for (const auto* type : {&type_of<join>(), &type_of<replace_customer>(), &type_of<change_customer>()}) {
     INFO(type->name);
-    CHECK(invalid(crema::from_json(*type, json{{"name", ""}}), "name"));
-    CHECK(invalid(crema::from_json(*type, json{{"name", std::string(101, 'a')}}), "name"));
-    CHECK(invalid(crema::from_json(*type, json{{"name", "Ann"}, {"age", -1}}), "age"));
-    CHECK(invalid(crema::from_json(*type, json{{"name", "Ann"}, {"age", 151}}), "age"));
-    CHECK(invalid(crema::from_json(*type, json{{"name", "Ann"}, {"phone", std::string(33, '1')}}), "phone"));
-    CHECK(invalid(crema::from_json(*type, json{{"name", "Ann"}, {"address", std::string(256, 'a')}}), "address"));
-    CHECK(crema::from_json(*type, json{{"name", std::string(100, 'a')}, {"age", 150}, {"phone", std::string(32, '1')}}).ok());
+    CHECK(invalid(read_record(*type, json{{"name", ""}}), "name"));
+    CHECK(invalid(read_record(*type, json{{"name", std::string(101, 'a')}}), "name"));
+    CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"age", -1}}), "age"));
+    CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"age", 151}}), "age"));
+    CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"phone", std::string(33, '1')}}), "phone"));
+    CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"address", std::string(256, 'a')}}), "address"));
+    CHECK(read_record(*type, json{{"name", std::string(100, 'a')}, {"age", 150}, {"phone", std::string(32, '1')}}).ok());
   }
 }
 
@@ -236,17 +236,17 @@ TEST_CASE("breakfast foodCatalog: a partial change cannot set anything to null, 
   const auto& change = type_of<change_catalog>();
   for (const auto& f : change.fields) {
     INFO(f.name);
-    CHECK(invalid(crema::from_json(change, json{{std::string(f.name), nullptr}}), f.name));
+    CHECK(invalid(read_record(change, json{{std::string(f.name), nullptr}}), f.name));
   }
   for (const auto* type : {&type_of<register_catalog>(), &type_of<replace_catalog>(), &change}) {
     INFO(type->name);
     const json whole{{"name", "toast"}, {"stock", 1}, {"price", 1}};
     const json wrongs{{"name", ""}, {"stock", -1}, {"price", -0.5}};
-    CHECK(crema::from_json(*type, whole).ok());
+    CHECK(read_record(*type, whole).ok());
     for (const auto& [name, wrong] : wrongs.items()) {
       auto sent = whole;
       sent[name] = wrong;
-      CHECK(invalid(crema::from_json(*type, sent), name));
+      CHECK(invalid(read_record(*type, sent), name));
     }
   }
 }
@@ -334,17 +334,17 @@ TEST_CASE("breakfast order: the odd names are answered, and the even ones accept
   CHECK(answered(orders::of(was_ordered).state) == R"("qty":20,"foodcaltalogid":1,"customerid":2,"status":null)");
   for (const auto& sent :
        {json{{"qty", 20}, {"foodcaltalogid", 1}, {"customerid", 2}}, json{{"qty", 20}, {"foodCatalogId", 1}, {"customerId", 2}}}) {
-    const auto r = crema::from_json(type_of<place_order>(), sent);
+    const auto r = read_record(type_of<place_order>(), sent);
     REQUIRE(r.ok());
     CHECK(same(as<place_order>(*r), twenty));
   }
   const auto& type = type_of<place_order>();
   CHECK(
-      invalid(crema::from_json(type, json{{"qty", 20}, {"foodcaltalogid", 1}, {"foodCatalogId", 1}, {"customerid", 2}}), "foodcaltalogid"));
-  CHECK(invalid(crema::from_json(type, json{{"qty", 0}, {"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
-  CHECK(invalid(crema::from_json(type, json{{"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
-  CHECK(invalid(crema::from_json(type, json{{"qty", 20}, {"customerid", 2}}), "foodcaltalogid"));
-  CHECK(invalid(crema::from_json(type, json{{"qty", 20}, {"foodcaltalogid", 1}}), "customerid"));
+      invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}, {"foodCatalogId", 1}, {"customerid", 2}}), "foodcaltalogid"));
+  CHECK(invalid(read_record(type, json{{"qty", 0}, {"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
+  CHECK(invalid(read_record(type, json{{"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
+  CHECK(invalid(read_record(type, json{{"qty", 20}, {"customerid", 2}}), "foodcaltalogid"));
+  CHECK(invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}}), "customerid"));
 }
 
 // ---- pay

@@ -531,7 +531,7 @@ TEST_CASE("hotel: dates come in three forms and are answered in one") {
     auto sent = body;
     sent["startDate"] = form;
     sent["endDate"] = "2021-05-08";
-    const auto r = crema::from_json(type_of<place_booking>(), sent);
+    const auto r = read_record(type_of<place_booking>(), sent);
     REQUIRE(r.ok());
     CHECK(as<place_booking>(*r).start_date == may_5);
     CHECK(as<place_booking>(*r).end_date == may_8);
@@ -544,14 +544,14 @@ TEST_CASE("hotel: dates come in three forms and are answered in one") {
 
 TEST_CASE("hotel: a booking needs room, price and both days, a room its price") {
   const nlohmann::json whole{{"roomId", 1}, {"price", 1000}, {"startDate", 20210505}, {"endDate", 20210508}};
-  REQUIRE(crema::from_json(type_of<place_booking>(), whole).ok());
+  REQUIRE(read_record(type_of<place_booking>(), whole).ok());
   for (const auto& [name, sent] : whole.items()) {
     auto less = whole;
     less.erase(name);
-    CHECK(invalid(crema::from_json(type_of<place_booking>(), less), name));
+    CHECK(invalid(read_record(type_of<place_booking>(), less), name));
   }
-  CHECK(crema::from_json(type_of<register_room>(), nlohmann::json{{"price", 1500}}).ok());
-  CHECK(invalid(crema::from_json(type_of<register_room>(), nlohmann::json::object()), "price"));
+  CHECK(read_record(type_of<register_room>(), nlohmann::json{{"price", 1500}}).ok());
+  CHECK(invalid(read_record(type_of<register_room>(), nlohmann::json::object()), "price"));
 }
 
 }  // namespace crema::hotel::rules_test

@@ -218,7 +218,7 @@ TEST_CASE("preorder card: anything else in it makes it no card number, a masked 
 TEST_CASE("preorder card: what was sent as a number is nowhere in the command, its bytes or its JSON") {
   const auto& type = type_of<reserve>();
   for (const auto& sent : {json("1234-5678-9012-1234"), json("1234 5678 9012 1234"), json("1234567890121234"), json(1234567890121234)}) {
-    const auto r = crema::from_json(type, json{{"userId", 7}, {"cardNo", sent}});
+    const auto r = read_record(type, json{{"userId", 7}, {"cardNo", sent}});
     REQUIRE(r.ok());
     CHECK(as<reserve>(*r).card_no == card);
     std::string everything;
@@ -244,25 +244,25 @@ TEST_CASE("preorder card: a refused number is nowhere in the refusal") {
                                   true};
   for (const auto& sent : refused) {
     INFO(sent.dump());
-    const auto r = crema::from_json(type_of<reserve>(), json{{"userId", 7}, {"cardNo", sent}});
+    const auto r = read_record(type_of<reserve>(), json{{"userId", 7}, {"cardNo", sent}});
     REQUIRE_FALSE(r.ok());
     CHECK(r.why().field == "cardNo");
     CHECK((r.why().kind == rejection_kind::invalid || r.why().kind == rejection_kind::malformed));
     CHECK(r.why().detail.find("5678") == std::string::npos);
   }
-  const auto misspelt = crema::from_json(type_of<reserve>(), json{{"userId", 7}, {"cardno", "1234567890121234"}});
+  const auto misspelt = read_record(type_of<reserve>(), json{{"userId", 7}, {"cardno", "1234567890121234"}});
   REQUIRE(invalid(misspelt, "cardno"));
   CHECK(misspelt.why().detail.find("1234") == std::string::npos);
 }
 
 TEST_CASE("preorder card: none is sent, or null, and none is kept") {
   for (const auto& sent : {json{{"userId", 7}}, json{{"userId", 7}, {"cardNo", nullptr}}}) {
-    const auto r = crema::from_json(type_of<reserve>(), sent);
+    const auto r = read_record(type_of<reserve>(), sent);
     REQUIRE(r.ok());
     CHECK_FALSE(as<reserve>(*r).card_no.has_value());
     CHECK(as<reserve>(*r).status == "order");
   }
-  CHECK(invalid(crema::from_json(type_of<reserve>(), json{{"userId", 7}, {"cardNo", ""}}), "cardNo"));
+  CHECK(invalid(read_record(type_of<reserve>(), json{{"userId", 7}, {"cardNo", ""}}), "cardNo"));
 }
 
 TEST_CASE("preorder card: wherever a card number can come in, it is masked") {
@@ -275,16 +275,16 @@ TEST_CASE("preorder card: wherever a card number can come in, it is masked") {
 
 TEST_CASE("preorder: only the user is required, and the limits hold") {
   const auto& type = type_of<reserve>();
-  CHECK(invalid(crema::from_json(type, json::object()), "userId"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 0}}), "userId"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"price", -1}}), "price"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"price", price_max + 1}}), "price"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"productId", 0}}), "productId"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"productName", std::string(101, 'a')}}), "productName"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"userAddress", std::string(256, 'a')}}), "userAddress"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"status", ""}}), "status"));
-  CHECK(invalid(crema::from_json(type, json{{"userId", 7}, {"status", std::string(51, 'a')}}), "status"));
-  CHECK(crema::from_json(type, json{{"userId", 7}, {"status", nullptr}}).ok());
+  CHECK(invalid(read_record(type, json::object()), "userId"));
+  CHECK(invalid(read_record(type, json{{"userId", 0}}), "userId"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"price", -1}}), "price"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"price", price_max + 1}}), "price"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"productId", 0}}), "productId"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"productName", std::string(101, 'a')}}), "productName"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"userAddress", std::string(256, 'a')}}), "userAddress"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"status", ""}}), "status"));
+  CHECK(invalid(read_record(type, json{{"userId", 7}, {"status", std::string(51, 'a')}}), "status"));
+  CHECK(read_record(type, json{{"userId", 7}, {"status", nullptr}}).ok());
 }
 
 // ---- who talks to whom

@@ -235,13 +235,13 @@ TEST_CASE("rewards: a mission is answered with its reward's number, null until t
 
 TEST_CASE("rewards: a mission is sent with its customer, the status may be left out") {
   const auto& type = type_of<achieve_mission>();
-  CHECK(crema::from_json(type, nlohmann::json{{"customerId", 7}, {"status", "Achieved"}}).ok());
-  const auto r = crema::from_json(type, nlohmann::json{{"customerId", 7}});
+  CHECK(read_record(type, nlohmann::json{{"customerId", 7}, {"status", "Achieved"}}).ok());
+  const auto r = read_record(type, nlohmann::json{{"customerId", 7}});
   REQUIRE(r.ok());
   CHECK(same(as<achieve_mission>(*r), achieve_mission{7, mission_status::achieved}));
-  CHECK(invalid(crema::from_json(type, nlohmann::json{{"status", "Achieved"}}), "customerId"));
-  CHECK(invalid(crema::from_json(type, nlohmann::json{{"customerId", 0}}), "customerId"));
-  CHECK(invalid(crema::from_json(type, nlohmann::json{{"customerId", 7}, {"status", "Failed"}}), "status"));
+  CHECK(invalid(read_record(type, nlohmann::json{{"status", "Achieved"}}), "customerId"));
+  CHECK(invalid(read_record(type, nlohmann::json{{"customerId", 0}}), "customerId"));
+  CHECK(invalid(read_record(type, nlohmann::json{{"customerId", 7}, {"status", "Failed"}}), "status"));
 }
 
 }  // namespace crema::rewards::rules_test

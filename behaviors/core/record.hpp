@@ -1,23 +1,31 @@
-// Field lists: what the members of a struct are called and what they may hold. Everything else is made from them (binary codec, JSON,
-// JSON Schema, index keys).
+// Records: commands, events, states and rows. They are put together from fields, so that each field is written once. The binary codec,
+// JSON, JSON Schema and index keys are all made from the fields' descriptions.
 //
-// Start here:  struct qty {
-//                std::int64_t qty = 0;
-//                static field_list fields() { return {field<&qty::qty>("qty").at_least(1)}; }
-//              };
+//   struct qty {                                                     // a field: its member, its name outside and its limits
+//     std::int64_t qty = 0;
+//     static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1)}; }
+//   };
+//   struct place_order : command<"place_order", product_name, qty> {};
+//   struct ordered : event<"Ordered", product_name, qty, create_time> {};
 //
-// Records are put together from such structs: facts.hpp.
-// Pure and immutable after construction: any thread may use a field_spec.
+//   compose<ordered>(c, create_time{g.now})                          // product_name and qty of the command c
+//
+// The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
+// Any thread may read both. Names and the order of the fields are on disk: FROZEN, append only.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -53,7 +61,7 @@ constexpr std::string_view literal_of(Enum e) noexcept {
 
 enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal };
 
-/// What a text stands for, where only a library can tell whether it is right (text_formats.hpp).
+/// What a text stands for, where only a library can tell whether it is right (text_formats in declaration.hpp).
 enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
 
 /// One field's value while it is on its way between a struct and the outside. A string_view lives as long as its source.
@@ -266,5 +274,206 @@ field_spec field(std::string_view name) {
   spec.write = &detail::write_member<outer>;
   return spec;
 }
+
+/// What a struct must offer to be a command, event, state or row.
+template <class T>
+concept record = requires {
+  { T::type_name } -> std::convertible_to<std::string_view>;  // FROZEN once a release has written it
+  { T::fields() } -> std::same_as<std::vector<field_spec>>;
+};
+
+/// All that is compiled for each type. A shared pointer of its own would be a hundred functions more.
+struct record_traits {
+  std::string_view name;
+  std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
+  field_list (*list_fields)() = nullptr;
+  void* (*create)(const void* original) = nullptr;  ///< null: with each field at its default
+  void (*destroy)(void*) = nullptr;
+  void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
+};
+
+struct record_type : record_traits {
+  record_type() = default;
+  explicit record_type(const record_traits& traits);
+
+  std::vector<field_spec> fields;
+  std::shared_ptr<const void> defaults;  ///< what make() gives
+
+  std::shared_ptr<void> make() const { return copy(nullptr); }
+  std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
+  /// `object` is of this type, and comes from `new`.
+  std::shared_ptr<void> own(void* object) const;
+  const field_spec* find(std::string_view field_name) const noexcept;
+};
+
+template <record T>
+const record_type& type_of() {
+  static constexpr auto traits = [] {
+    record_traits t{T::type_name, 1, &T::fields};
+    if constexpr (requires { T::version; }) t.version = T::version;
+    t.create = [](const void* p) -> void* { return p != nullptr ? new T(*static_cast<const T*>(p)) : new T(); };
+    t.destroy = [](void* p) { delete static_cast<T*>(p); };
+    if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
+      t.upcast = [](std::uint16_t from, void* p) { T::upcast(from, *static_cast<T*>(p)); };
+    return t;
+  }();
+  static const record_type type(traits);
+  return type;
+}
+
+class value {
+ public:
+  value() = default;
+  value(const record_type& type, std::shared_ptr<const void> data) : type_(&type), data_(std::move(data)) {}
+
+  template <record T>
+  static value of(T object) {
+    const auto& type = type_of<T>();
+    return {type, type.own(new T(std::move(object)))};
+  }
+
+  /// With each field at its default. It lives as long as its type, so no thread counts references to it.
+  static value defaults_of(const record_type& type) { return {type, {std::shared_ptr<void>(), type.defaults.get()}}; }
+
+  explicit operator bool() const noexcept { return data_ != nullptr; }
+  const record_type& type() const noexcept { return *type_; }
+  const void* data() const noexcept { return data_.get(); }
+
+  /// The object if it is a T, else nullptr.
+  template <record T>
+  const T* as() const noexcept {
+    return type_ == &type_of<T>() ? static_cast<const T*>(data_.get()) : nullptr;
+  }
+
+  /// A copy in which one of its fields is another.
+  value with(const field_spec& f, const scalar& s) const {
+    auto changed = type_->copy(data());
+    f.set(changed.get(), s);
+    return {*type_, std::move(changed)};
+  }
+
+ private:
+  const record_type* type_ = nullptr;
+  std::shared_ptr<const void> data_;
+};
+
+/// Fields of an aggregate as a caller has read them and sends them back, though the command cannot change them. They have to be so still.
+struct as_read {
+  value row;                        ///< of the aggregate's type; empty where there are none
+  std::vector<std::size_t> fields;  ///< their positions
+};
+/// The first field that `present`, of the same type, has otherwise; nullptr where there is none.
+const field_spec* changed_since(const as_read& sent, const void* present);
+
+namespace detail {
+
+struct placed_part {
+  field_list (*fields)();
+  std::size_t offset;
+};
+field_list fields_of(std::initializer_list<placed_part> parts);
+
+template <class Part, class From, class... More>
+const Part& last_with(const From& from, const More&... more) {
+  if constexpr ((std::derived_from<More, Part> || ...)) {
+    return last_with<Part>(more...);
+  } else {
+    static_assert(std::derived_from<From, Part>, "a field of the record is in nothing that it is composed of");
+    return from;
+  }
+}
+
+template <class Part, class... From>
+Part part_of(const From&... from) {
+  if constexpr (requires { typename Part::parts; })
+    return Part::parts::of(from...);
+  else
+    return last_with<Part>(from...);
+}
+
+/// Whether From has a field of Part.
+template <class Part, class From>
+constexpr bool has_part() {
+  if constexpr (requires { typename Part::parts; })
+    return Part::parts::template any_in<From>;
+  else
+    return std::derived_from<From, Part>;
+}
+
+}  // namespace detail
+
+/// Several fields as one: what an aggregate's state and its events share. A part is a field, or facts in their turn.
+template <class... Part>
+struct facts : Part... {
+  using parts = facts;
+
+  template <class... From>
+  static facts of([[maybe_unused]] const From&... from) {
+    return {detail::part_of<Part>(from...)...};
+  }
+  template <class From>
+  static constexpr bool any_in = (detail::has_part<Part, From>() || ...);
+
+  static field_list fields() {
+    [[maybe_unused]] const facts whole{};
+    return detail::fields_of({{&Part::fields, detail::offset_in(&whole, static_cast<const Part*>(&whole))}...});
+  }
+};
+
+/// The same field, kept but never answered.
+template <class Field>
+struct hidden : Field {
+  using parts = hidden;
+
+  template <class... From>
+  static hidden of(const From&... from) {
+    return {detail::part_of<Field>(from...)};
+  }
+  template <class From>
+  static constexpr bool any_in = detail::has_part<Field, From>();
+
+  static field_list fields() {
+    auto all = Field::fields();
+    for (auto& f : all) f.hidden = true;
+    return all;
+  }
+};
+
+/// A text as an argument of a template.
+template <std::size_t Size>
+struct fixed_string {
+  char text[Size]{};
+  constexpr fixed_string(const char (&literal)[Size]) { std::copy_n(literal, Size, text); }  // NOLINT(google-explicit-constructor)
+};
+
+template <fixed_string Name, class... Part>
+struct named : facts<Part...> {
+  static constexpr std::string_view type_name{Name.text, sizeof Name.text - 1};
+};
+
+// What a record is to its system; to C++ they are all the same.
+template <fixed_string Name, class... Part>
+using event = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using state = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using command = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using row = named<Name, Part...>;
+
+/// A record made of others: each field comes from the last of them that has it. One that nobody has does not compile.
+template <record Record, class... From>
+Record compose(const From&... from) {
+  return {Record::parts::of(from...)};
+}
+
+/// How far an aggregate has come.
+template <class Enum>
+struct status {
+  Enum status{};
+  static field_list fields() { return {field<&status::status>("status")}; }
+};
+template <class Enum>
+status(Enum) -> status<Enum>;
 
 }  // namespace crema
