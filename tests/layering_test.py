@@ -206,7 +206,7 @@ class Canaries(unittest.TestCase):
             ("base/telemetry/metrics.hpp", "<prometheus/counter.h>"),
             ("base/telemetry/log.cpp", "<boost/asio.hpp>"),
             ("config/registry.cpp", '"actors/node.hpp"'),
-            ("app/commands/serving.cpp", "<caf/actor.hpp>"),
+            ("app/commands/served_system.cpp", "<caf/actor.hpp>"),
             ("config/registry.cpp", "<CLI/CLI.hpp>"),
             ("app/cli/cli.cpp", '"actors/node.hpp"'),
             ("app/cli/cli.cpp", '"storage/store.hpp"'),

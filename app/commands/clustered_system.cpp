@@ -19,11 +19,7 @@ namespace {
 // The actors of one term, on the state that the replica keeps.
 struct leading_node {
   leading_node(std::shared_ptr<storage::store> on, actors::node_dependencies parts, const actors::runtime_settings& settings)
-      : store(std::move(on)), node(with_store(std::move(parts), *store), settings) {}
-  static actors::node_dependencies with_store(actors::node_dependencies parts, storage::store& store) {
-    parts.store = &store;
-    return parts;
-  }
+      : store(std::move(on)), node(std::move(parts), settings) {}
   const std::shared_ptr<storage::store> store;
   actors::node node;
 };
@@ -70,7 +66,7 @@ cluster::host_parts clustered_system::host_parts_of() {
   h.replica = replica_parts_of(parts_.directory, parts_.store);
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
   h.version = CREMA_VERSION;
-  h.on_failure = parts_.on_failure;
+  h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
   return h;
 }
@@ -89,7 +85,7 @@ cluster::shard_reader::parts clustered_system::reader_parts_of() {
 
 void clustered_system::spread_lead() {
   const auto next = host_.preferred_leader();
-  if (leads() && !next.empty() && next != parts_.cluster.node)
+  if (leading() && !next.empty() && next != parts_.cluster.node)
     host_.change_node(next, node_change::lead, [](const std::optional<rejection>&) {});
 }
 
@@ -117,6 +113,7 @@ cluster::running_actors clustered_system::start_actors(storage::store& on, std::
   std::shared_ptr<storage::store> state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, parts_.store.filter_bytes,
                                                                        storage::learning::beside, parts_.store.filter_learnt);
   if (parts_.disk_faults) state = storage::make_faulty_store(std::move(state), parts_.disk_faults);
+  given.store = state.get();
   const auto leading = std::make_shared<leading_node>(std::move(state), std::move(given), runtime);
   leading->node.start();
   await_readiness(leading->node);

@@ -1,10 +1,12 @@
-// One system as a node of a cluster serves it: its shard's replica, the door, and the actors while this node leads.
+// One system as a node of a cluster serves it: its shard's replica, the door, and the actors while this node leads. Of data in several
+// shards there is one of these for each (sharded_system.cpp).
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "actors/backups.hpp"
 #include "actors/node.hpp"
@@ -21,55 +23,58 @@ namespace crema::commands {
 /// Where and how a replica keeps its data. Without what a running one needs.
 cluster::replica_parts replica_parts_of(const std::filesystem::path& directory, const storage::node_store_options& store);
 
-class clustered_system {
+/// What runs a system in this process: a single node, or a member of a cluster with one shard or with several.
+class deployment {
+ public:
+  virtual ~deployment() = default;
+  virtual front_door& door() noexcept = 0;
+  virtual std::vector<feed_source*> feeds() = 0;  ///< by shard
+  virtual void start() = 0;
+  virtual void stop() = 0;
+  virtual void cancel_backups() = 0;
+  /// Of the links to other nodes. Throws std::invalid_argument, and the old ones stay.
+  virtual void reload_certificates() {}
+};
+
+class clustered_system final : public deployment {
  public:
   struct parts {
     cluster::node_settings cluster;
     std::filesystem::path directory;
     storage::node_store_options store;
     actors::runtime_settings runtime;
-    actors::node_dependencies node;                    ///< without its store
-    std::shared_ptr<storage::fault_plan> disk_faults;  ///< of commits; null: none are injected
-    std::function<void(const std::string& why)> on_failure;
+    actors::node_dependencies node;                                                                ///< without its store
+    std::shared_ptr<storage::fault_plan> disk_faults;                                              ///< of commits; null: none are injected
     std::function<std::unique_ptr<cluster::link_port>(cluster::link_events events)> connect = {};  ///< as in host_parts
-    std::function<void(const actors::batch_receipt&)> on_receipt = {};      ///< of what another shard here has sent to this one
-    std::function<std::shared_ptr<view_copy>(shard_place)> make_copy = {};  ///< of each shard's views; null: there is none
+    std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
   };
   /// Opens the replica, or makes it. Throws storage::storage_error, std::invalid_argument, std::runtime_error.
   explicit clustered_system(parts p);
-  ~clustered_system() { stop(); }
+  ~clustered_system() override { stop(); }
 
-  front_door& door() noexcept { return door_; }
-  feed_source& feed() noexcept { return feed_; }
-  void start() { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics, reader_); }
-  void stop() {
+  front_door& door() noexcept override { return door_; }
+  std::vector<feed_source*> feeds() override { return {&feed_}; }
+  void start() override { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics, reader_); }
+  void stop() override {
     copies_.end();
     host_.stop();
   }
-  void cancel_backups() { copies_.cancel(); }
-  void reload_certificates() { host_.reload_certificates(); }
+  void cancel_backups() override { copies_.cancel(); }
+  void reload_certificates() override { host_.reload_certificates(); }
 
   // Of one shard among several
-  bool leads() const { return leading() != nullptr; }
-  std::uint64_t next_offset() const { return door_.next_offset(); }
-  /// As actors::node has it, where this node leads.
-  void skip_to(std::uint64_t offset) {
-    if (const auto node = leading()) node->skip_to(offset);
-  }
-  cluster::shard_reader& reader() noexcept { return *reader_; }
-  /// Messages for this shard, to whoever leads it. What is lost is sent again.
-  void bring(const actors::message_batch& messages);
-  void take_receipt(const actors::batch_receipt& r) {
-    if (const auto node = leading()) node->take_receipt(r);
-  }
-  /// Hands the lead to the node that ought to have it, if that can take it.
-  void spread_lead();
-
- private:
+  /// The actors; null where another node leads.
   std::shared_ptr<actors::node> leading() const {
     const std::lock_guard lock(leading_mutex_);
     return leading_.lock();
   }
+  cluster::shard_reader& reader() noexcept { return *reader_; }
+  /// Messages for this shard, to its leader. What is lost is sent again.
+  void bring(const actors::message_batch& messages);
+  /// Hands the lead to the node that ought to have it, if that can take it.
+  void spread_lead();
+
+ private:
   void on_shard_message(const std::string& from, std::string_view message);
   cluster::running_actors start_actors(storage::store& on, std::function<void(const std::string& why)> on_failure);
   cluster::host_parts host_parts_of();
@@ -88,5 +93,10 @@ class clustered_system {
   actors::backups copies_;
   cluster::clustered_door door_;
 };
+
+/// `p`: of all shards. `make_copy`: of each shard's views. Throws as clustered_system does, and std::invalid_argument for a system that
+/// cannot live in several.
+std::unique_ptr<deployment> make_sharded_system(const clustered_system::parts& p,
+                                                const std::function<std::shared_ptr<view_copy>(shard_place)>& make_copy);
 
 }  // namespace crema::commands

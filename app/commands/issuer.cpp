@@ -15,35 +15,42 @@
 
 namespace crema::commands {
 
-issuer_connection::issuer_connection(const std::string& issuer) {
-  outbound::check_url({"security.issuer", issuer});
-  if (issuer.starts_with("https://"))
-    trusted_ = std::make_shared<outbound::trust>("security.issuer", "");
-  else if (!outbound::is_loopback(issuer))
-    throw std::invalid_argument("security.issuer must begin with https://, as people sign in there: on the way, others could be them.");
+namespace {
+
+// Null: a server on this machine, without TLS.
+std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, const std::string& url, const char* why_tls) {
+  outbound::check_url({setting, url});
+  if (url.starts_with("https://")) return std::make_shared<outbound::trust>(setting, "");
+  if (!outbound::is_loopback(url)) throw std::invalid_argument(setting + " must begin with https://" + why_tls);
+  return nullptr;
 }
 
-void issuer_connection::send(http::issuer_request r, std::function<void(const http::issuer_answer&)> done) {
-  const bool is_near = outbound::is_loopback(r.url);
-  if (!is_near && !r.url.starts_with("https://")) return done({0, "it is no https:// URL", {}});
-  outbound::request out;
-  out.method = r.form.empty() ? "GET" : "POST";
-  out.url = std::move(r.url);
-  out.headers = {"Accept: application/json"};
-  if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
-  out.body = std::move(r.form);
-  out.content_type = "application/x-www-form-urlencoded";
-  out.trusted = trusted_;
-  out.past_proxies = is_near;
-  client_.send(std::move(out), [done = std::move(done)](const outbound::answer& a) { done({a.status, a.trouble, a.body}); });
+outbound::request json_request(const std::string& url, const std::shared_ptr<const outbound::trust>& trusted) {
+  return {
+      .method = "GET", .url = url, .headers = {"Accept: application/json"}, .trusted = trusted, .past_proxies = outbound::is_loopback(url)};
 }
 
-issuer_keys::issuer_keys(std::string url, std::filesystem::path file) : url_(std::move(url)), file_(std::move(file)) {
-  outbound::check_url({"security.keysUrl", url_});
-  if (url_.starts_with("https://"))
-    trusted_ = std::make_shared<outbound::trust>("security.keysUrl", "");
-  else if (!outbound::is_loopback(url_))
-    throw std::invalid_argument("security.keysUrl must begin with https://: on the way, others could exchange the keys.");
+}  // namespace
+
+issuer_connection::issuer_connection(const std::string& issuer)
+    : trusted_(trust_for("security.issuer", issuer, ", as people sign in there: on the way, others could be them.")) {}
+
+http::issuer_link issuer_connection::link() {
+  return [this](http::issuer_request r, std::function<void(const http::issuer_answer&)> done) {
+    if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is no https:// URL", {}});
+    auto out = json_request(r.url, trusted_);
+    if (!r.form.empty()) out.method = "POST";
+    if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
+    out.body = std::move(r.form);
+    out.content_type = "application/x-www-form-urlencoded";
+    client_.send(std::move(out), [done = std::move(done)](const outbound::answer& a) { done({a.status, a.trouble, a.body}); });
+  };
+}
+
+issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
+    : url_(std::move(url)),
+      file_(std::move(file)),
+      trusted_(trust_for("security.keysUrl", url_, ": on the way, others could exchange the keys.")) {
   storage::make_private_directories(file_.parent_path());
   bool changed = false;
   const auto why = fetch(changed);
@@ -53,13 +60,7 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file) : url_(std
 }
 
 std::string issuer_keys::fetch(bool& changed) const {
-  outbound::request r;
-  r.method = "GET";
-  r.url = url_;
-  r.headers = {"Accept: application/json"};
-  r.trusted = trusted_;
-  r.past_proxies = outbound::is_loopback(url_);
-  const auto got = outbound::transfer::run(std::move(r));
+  const auto got = outbound::transfer::run(json_request(url_, trusted_));
   if (!got.trouble.empty()) return got.trouble;
   if (got.status != 200) return "status " + std::to_string(got.status);
   if (!identity::has_keys(got.body)) return "the answer has no public key for signatures";

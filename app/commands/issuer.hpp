@@ -21,15 +21,11 @@ class issuer_connection {
   explicit issuer_connection(const std::string& issuer);
 
   /// Does not outlive this.
-  http::issuer_link link() {
-    return [this](auto r, auto done) { send(std::move(r), std::move(done)); };
-  }
+  http::issuer_link link();
 
  private:
-  void send(http::issuer_request r, std::function<void(const http::issuer_answer&)> done);
-
   std::shared_ptr<const outbound::trust> trusted_;  // null: only a server on this machine is believed
-  outbound::client client_;  // of its own: whoever tries to sign in a thousand times keeps no notification from being sent
+  outbound::client client_;                         // of its own: a thousand tries to sign in keep no notification from being sent
 };
 
 // The public keys of the issuer of tokens, fetched from security.keysUrl into a file, again and again. While it is away, the last ones

@@ -34,12 +34,14 @@ storage::node_store_options store_options_of(const config::values& v) {
   return o;
 }
 
-storage::node_store_options to_read(storage::node_store_options o) {
+storage::node_store_options to_read(const config::values& v) {
+  auto o = store_options_of(v);
   o.state.read_only = true;
   return o;
 }
 
-storage::node_store_options to_restore(storage::node_store_options o) {
+storage::node_store_options to_restore(const config::values& v) {
+  auto o = store_options_of(v);
   o.state.to_restore = true;
   return o;
 }
@@ -66,7 +68,6 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
 
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, bool yes) {
-  options.state.must_exist = true;
   options.state.read_only = !yes;
   const auto state = storage::open_state_store(directory, options);
   const auto log = storage::log_directory_of(directory);
@@ -80,19 +81,16 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
   return yes;
 }
 
-}  // namespace
-
 // What is only read may be on a medium that cannot be written. A directory that is not there is a typing mistake, not a new store.
-static int verify(const cli::verify_options& options, const std::filesystem::path& directory) {
+int verify_shard(const cli::verify_options& options, const std::filesystem::path& directory) {
   const auto say = [&](const storage::verify_report& report) {
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
     return report.clean() ? cli::ok : cli::failed;
   };
   if (const auto pages = storage::look_at_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
-  auto store_options = store_options_of(options.settings);
-  auto as_it_is = to_read(store_options);
-  as_it_is.state.must_exist = true;
-  if (const auto replica = cluster::read_replica(replica_parts_of(directory, as_it_is))) {
+  auto store_options = to_read(options.settings);
+  store_options.state.must_exist = true;
+  if (const auto replica = cluster::read_replica(replica_parts_of(directory, store_options))) {
     if (options.repair || options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
@@ -101,18 +99,19 @@ static int verify(const cli::verify_options& options, const std::filesystem::pat
   }
   if (options.repair && !repair_log(directory, store_options, options.yes)) return cli::failed;
   store_options.state.read_only = !options.rebuild_views;
-  store_options.state.must_exist = true;
   const auto store = storage::open_node_store(directory, store_options);
   const auto system = find_system(options.system);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system) : storage::verify(*store, system));
 }
+
+}  // namespace
 
 int verify(const cli::verify_options& options) {
   int result = cli::ok;
   const auto all = storage::shard_directories(options.settings.get_text("data.directory"));
   for (const auto& shard : all) {
     if (all.size() > 1 && !options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
-    if (!lacks_replica(shard)) result = std::max(result, verify(options, shard));
+    if (!lacks_replica(shard)) result = std::max(result, verify_shard(options, shard));
   }
   return result;
 }
@@ -124,7 +123,7 @@ int restore(const cli::restore_options& options) {
   std::vector<std::unique_ptr<storage::store>> from, to;
   for (const auto& shard : all_shards_in(options.backup)) {
     storage::require_readable(shard, target);
-    from.push_back(storage::open_node_store(shard, to_read(store_options_of(options.settings))));
+    from.push_back(storage::open_node_store(shard, to_read(options.settings)));
   }
   system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
@@ -146,8 +145,7 @@ int restore(const cli::restore_options& options) {
   if (then > 1 && std::filesystem::exists(directory / storage::data_file_name))
     storage::refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
   for (shard_id s = 0; s < then; ++s)
-    to.push_back(storage::open_node_store(then == 1 ? directory : directory / storage::name_of_shard(s),
-                                          to_restore(store_options_of(options.settings))));
+    to.push_back(storage::open_node_store(then == 1 ? directory : directory / storage::name_of_shard(s), to_restore(options.settings)));
   const auto report = storage::restore(source, storage::data_target(to), system, process::random_number(), upto,
                                        storage::progress_to_stderr, forgets.has_work() ? &forgets : nullptr);
   std::cout << "restored into " << directory.string() << ": " << storage::to_text(report);
@@ -176,10 +174,10 @@ int recover(const cli::recover_options& options) {
 int make_certificates(const cli::certificate_options& options) {
   tls::make_trial_certificates(options.directory, options.names);
   const auto at = [&](const std::string& file) { return (options.directory / file).string(); };
-  const auto own = "ertificateFile=" + at(options.names.front() + ".pem"), key = "eyFile=" + at(options.names.front() + "-key.pem");
+  const auto own = at(options.names.front() + ".pem"), key = at(options.names.front() + "-key.pem");
   std::cout << "Made " << options.names.size() << (options.names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"
-            << "  for the HTTP door:        --set http.c" << own << " --set http.k" << key << '\n'
-            << "  for a node of a cluster:  --set cluster.c" << own << " --set cluster.k" << key
+            << "  for the HTTP door:        --set http.certificateFile=" << own << " --set http.keyFile=" << key << '\n'
+            << "  for a node of a cluster:  --set cluster.certificateFile=" << own << " --set cluster.keyFile=" << key
             << " --set cluster.authorityFile=" << at("authority.pem") << '\n'
             << "Who connects has to trust " << at("authority.pem") << ". Keep " << at("authority-key.pem") << " to yourself.\n";
   return cli::ok;

@@ -20,7 +20,7 @@
 #include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
 #include "config/time_zone.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/maintenance/maintenance.hpp"
 
 namespace crema::commands {
 
@@ -130,6 +130,60 @@ system_declaration system_of(const config::values& v, const std::string& name, c
   return system;
 }
 
+class single_node final : public deployment {
+ public:
+  single_node(const actors::node_dependencies& parts, const actors::runtime_settings& settings)
+      : node_(parts, settings), feed_(*parts.system, *parts.store, [this] {
+          return actors::stored_feed::leader{{std::shared_ptr<void>(), &node_}, 1};
+        }) {}
+
+  front_door& door() noexcept override { return node_; }
+  std::vector<feed_source*> feeds() override { return {&feed_}; }
+  void start() override { node_.start(); }
+  void stop() override { node_.stop(); }
+  void cancel_backups() override { node_.cancel_backups(); }
+
+ private:
+  actors::node node_;
+  actors::stored_feed feed_;
+};
+
+std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, bool must_exist, const shared_parts& shared) {
+  const auto& settings = s.settings;
+  const auto make_copy = [&](shard_place in) -> std::shared_ptr<view_copy> {
+    return settings.postgresql.url.empty() ? nullptr : std::make_shared<outbound::postgresql_copy>(s.system, settings.postgresql, in);
+  };
+  const auto directory = directory_of(settings, scope);
+  const auto runtime = runtime_settings_of(settings);
+  actors::node_dependencies node;
+  node.system = &s.system;
+  node.store = s.store.get();
+  node.time = &shared.time;
+  node.metrics = &s.metrics;
+  node.traces = &s.traces;
+  node.sink = sink_of(settings, shared);
+  node.copy = make_copy({});
+  if (s.disk_faults) node.advise_store = [plan = s.disk_faults](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+  node.kill_process = kill_this_process;
+  node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
+  if (s.store) return std::make_unique<single_node>(node, runtime);
+  const clustered_system::parts member{settings.cluster, directory, store_options_of(settings, s.system.name, must_exist),
+                                       runtime,          node,      s.disk_faults};
+  return settings.cluster.shards > 1 ? make_sharded_system(member, make_copy) : std::make_unique<clustered_system>(member);
+}
+
+// What is in doubt is checked before it is served.
+void check_before_serving(served_system& s, const process::signals& signals) {
+  if (!s.store) return;
+  if (const auto doubt = s.store->doubt(); !doubt.empty())
+    std::cerr << "crema: " << doubt << "; all of it is checked before '" << s.system.name << "' is served" << std::endl;
+  storage::check_whole(*s.store, s.system, [&](const std::string& what, std::uint64_t done) {
+    if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
+      throw storage::storage_error(storage::storage_errc::stopped, "stopped before all was checked; start it again");
+    storage::progress_to_stderr(what, done);
+  });
+}
+
 }  // namespace
 
 served_system::served_system(const config::values& v, const std::string& name, const std::string& scope, bool must_exist,
@@ -138,51 +192,29 @@ served_system::served_system(const config::values& v, const std::string& name, c
       prefix(scope.empty() ? "" : "/" + scope),
       settings(config::settings_of(v, system, scope.empty() ? "" : scope + ".")),
       disk_faults(disk_faults_of(settings)),
-      store(in_cluster() ? nullptr : open_store(settings, name, scope, must_exist, disk_faults)),
+      store(settings.cluster.node.empty() ? open_store(settings, name, scope, must_exist, disk_faults) : nullptr),
       metrics(shared.metrics, scope.empty() ? telemetry::labels{} : telemetry::labels{{"system", scope}}),
       traces(trace_settings_of(settings)),
-      history(scope),
-      node(in_cluster() ? nullptr : std::make_unique<actors::node>(parts_of(shared), runtime_settings_of(settings))),
-      member(in_cluster() && !has_shards() ? std::make_unique<clustered_system>(member_parts(shared, scope, must_exist)) : nullptr),
-      of_shards(has_shards() ? std::make_unique<sharded_system>(member_parts(shared, scope, must_exist)) : nullptr) {}
-
-clustered_system::parts served_system::member_parts(const shared_parts& shared, const std::string& scope, bool must_exist) {
-  return {settings.cluster,
-          directory_of(settings, scope),
-          store_options_of(settings, system.name, must_exist),
-          runtime_settings_of(settings),
-          parts_of(shared),
-          disk_faults,
-          [name = system.name](const std::string& why) { end_process(name, why); },
-          {},
-          {},
-          [this](shard_place in) { return make_copy(in); }};
+      history(scope) {
+  runs = deploy(*this, scope, must_exist, shared);
 }
 
-std::vector<feed_source*> served_system::feeds() {
-  if (!node) return member ? std::vector{&member->feed()} : of_shards->feeds();
-  const actors::stored_feed::leader always{{std::shared_ptr<void>(), node.get()}, 1};
-  if (!node_feed) node_feed.emplace(system, *store, [always] { return always; });
-  return {&*node_feed};
+served_systems::served_systems(const std::string& system, const config::values& v, const shared_parts& shared,
+                               const process::signals& signals) {
+  if (system.empty() && !v.get_text("cluster.node").empty())
+    throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
+  const std::filesystem::path root = v.get_text("data.directory");
+  if (system.empty())
+    directory.emplace(root);
+  else
+    storage::require_one_system(root);
+  for (const auto& name : directory ? system_names() : std::vector{system})
+    check_before_serving(all.emplace_back(v, name, directory ? name : "", directory && directory->has(name), shared), signals);
 }
 
-std::shared_ptr<view_copy> served_system::make_copy(shard_place in) const {
-  return settings.postgresql.url.empty() ? nullptr : std::make_shared<outbound::postgresql_copy>(system, settings.postgresql, in);
-}
-
-actors::node_dependencies served_system::parts_of(const shared_parts& shared) {
-  actors::node_dependencies parts;
-  parts.system = &system;
-  parts.store = store.get();
-  parts.time = &shared.time;
-  parts.metrics = &metrics;
-  parts.traces = &traces;
-  parts.sink = sink_of(settings, shared);
-  parts.copy = make_copy({});
-  if (disk_faults) parts.advise_store = [plan = disk_faults](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
-  parts.kill_process = kill_this_process;
-  parts.on_failure = [name = system.name](const std::string& why) { end_process(name, why); };
-  return parts;
+void served_systems::start() {
+  for (auto& s : all) s.runs->start();
+  if (directory) directory->note_made(system_names());
 }
 
 }  // namespace crema::commands

@@ -1,22 +1,24 @@
-// One system as it is served: its store, its metrics and spans, and the node that runs it.
+// The systems that a process serves, each with its store, its metrics and spans, and what runs it.
 //
-// Alone at the root, or beside others with a scope ("hotel"), which is its prefix, its directory below data.directory, its label in
-// metrics and what its contexts' settings begin with.
+// A system is alone at the root, or beside the others with a scope ("hotel"), which is its prefix, its directory below data.directory, its
+// label in metrics and what its contexts' settings begin with.
 #pragma once
 
+#include <algorithm>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
-#include "actors/node.hpp"
 #include "actors/runtime/clock.hpp"
-#include "app/commands/sharded_system.hpp"
+#include "app/commands/clustered_system.hpp"
 #include "app/outbound/client.hpp"
+#include "base/process/process.hpp"
 #include "base/telemetry/history.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
-#include "behaviors/core/declaration.hpp"
 #include "config/settings.hpp"
-#include "storage/faulty/faulty_store.hpp"
+#include "storage/directory/directory_contents.hpp"
 
 namespace crema::commands {
 
@@ -39,28 +41,25 @@ struct served_system {
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::history history;
+  std::unique_ptr<deployment> runs;
+};
 
-  front_door& door() const noexcept { return node ? static_cast<front_door&>(*node) : member ? member->door() : of_shards->door(); }
-  /// Its shards, for the event feed.
-  std::vector<feed_source*> feeds();
-  void start() { node ? node->start() : member ? member->start() : of_shards->start(); }
-  void stop() { node ? node->stop() : member ? member->stop() : of_shards->stop(); }
-  void cancel_backups() { node ? node->cancel_backups() : member ? member->cancel_backups() : of_shards->cancel_backups(); }
-  void reload_certificates() {
-    if (member) member->reload_certificates();
-    if (of_shards) of_shards->reload_certificates();
+struct served_systems {
+  /// `system`: empty for all. Takes their directories, and checks what is in doubt, which may take long and is ended by a signal.
+  /// Throws storage::storage_error.
+  served_systems(const std::string& system, const config::values& v, const shared_parts& shared, const process::signals& signals);
+
+  void start();
+  bool ready() const {
+    return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().ready(); });
+  }
+  /// Otherwise the process has to be restarted.
+  bool live() const {
+    return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().live(); });
   }
 
- private:
-  std::unique_ptr<actors::node> node;  // one of these
-  std::unique_ptr<clustered_system> member;
-  std::unique_ptr<sharded_system> of_shards;
-  std::optional<actors::stored_feed> node_feed;
-  bool has_shards() const noexcept { return in_cluster() && settings.cluster.shards > 1; }
-  bool in_cluster() const noexcept { return !settings.cluster.node.empty(); }
-  clustered_system::parts member_parts(const shared_parts& shared, const std::string& scope, bool must_exist);
-  actors::node_dependencies parts_of(const shared_parts& shared);
-  std::shared_ptr<view_copy> make_copy(shard_place in) const;
+  std::optional<storage::directory_of_several> directory;  ///< of all together; nothing where one is served
+  std::deque<served_system> all;
 };
 
 }  // namespace crema::commands
