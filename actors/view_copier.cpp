@@ -4,7 +4,7 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "base/process/batch_thread.hpp"
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/journal/journal_reader.hpp"
 

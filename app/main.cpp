@@ -20,7 +20,6 @@
 #include "app/kafka/listener.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "base/process/process.hpp"
-#include "base/process/random.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/json.hpp"
@@ -30,7 +29,7 @@
 #include "http/feed/event_feed.hpp"
 #include "http/handlers/mounts.hpp"
 #include "http/server.hpp"
-#include "storage/directory/paced_sync.hpp"
+#include "storage/directory/durable_file.hpp"
 
 // Read by jemalloc at start: freed memory goes back to the system after a second, also when nobody allocates; and it asks for huge
 // pages, as what waits and what is awake is spread over more memory than the processor finds its way through in small ones.

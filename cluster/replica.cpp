@@ -5,10 +5,9 @@
 #include <utility>
 
 #include "behaviors/core/codec.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/logged/shard.hpp"
-#include "storage/logged/store_to_read.hpp"
+#include "storage/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/write_set.hpp"
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/lmdb/page_damage.hpp"
+#include "storage/lmdb/page_check.hpp"
 #include "storage/packed/packed_store.hpp"
 
 namespace crema::storage {

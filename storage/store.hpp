@@ -49,10 +49,21 @@ class storage_error : public std::runtime_error {
   storage_errc code_;
 };
 
+/// A commit that is refused because another writer has taken over. Nothing is wrong with the disk, and what was committed before is there.
+class superseded final : public storage_error {
+ public:
+  explicit superseded(const std::string& what) : storage_error(storage_errc::io, what) {}
+};
+
 /// For data that this program must not work on: `text` says why, and what to do.
 [[noreturn]] inline void refuse_format(const std::string& text) { throw storage_error(storage_errc::format, text); }
 
 inline constexpr std::size_t max_key_bytes = 500;  // LMDB's limit is 511
+inline bool is_valid_key(std::string_view key) noexcept { return !key.empty() && key.size() <= max_key_bytes; }
+[[noreturn]] inline void refuse_key(std::string_view key) {
+  throw storage_error(storage_errc::unsupported, "A key of " + std::to_string(key.size()) + " bytes cannot be stored; keys have 1 to " +
+                                                     std::to_string(max_key_bytes) + " bytes.");
+}
 
 /// Stands before the first key at first, and after prev() found none; next() goes to the first key from there.
 /// A cursor of a transaction may be stepped after a put or erase: it goes on from its key, also if that is gone.
@@ -137,8 +148,7 @@ class store {
   /// Looks whether there is room again, as each commit does. Call now and then: where nothing begins, nothing commits.
   virtual void make_room() noexcept = 0;
   /// Why what is there may not be whole: it is a copy of a file that was being written, or cut short. Empty: nothing speaks for that.
-  /// Then nothing can be written before accept(), which is for who has checked all of it (storage/maintenance/maintenance.hpp:
-  /// check_whole).
+  /// Then nothing can be written before accept(), which is called once all of it was checked (storage/maintenance: check_whole).
   virtual std::string doubt() const { return {}; }
   virtual void accept() {}
   /// Looks at some `bytes` of what lies on the disk, whether it is still what was written, and moves the position behind them. What is
@@ -146,6 +156,46 @@ class store {
   virtual scrubbed scrub(scrub_position& /*from*/, std::uint64_t /*bytes*/) const { return {0, {}, true}; }
   /// Gives memory of cached pages back to the system. Call when idle.
   virtual void trim() noexcept {}
+};
+
+/// Base of a store in front of another one: it passes on all that is not overridden.
+class wrapping_store : public store {
+ public:
+  explicit wrapping_store(std::shared_ptr<store> below) : below_(std::move(below)) {}
+
+  std::unique_ptr<snapshot> read() const override { return below_->read(); }
+  std::unique_ptr<transaction> write() override { return below_->write(); }
+  bool may_have(table t, std::string_view prefix) const noexcept override { return below_->may_have(t, prefix); }
+  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { below_->copy_to(directory, stop); }
+  void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
+    below_->update_copy(directory, stop);
+  }
+  store_usage usage() const override { return below_->usage(); }
+  shortage short_of() const noexcept override { return below_->short_of(); }
+  void make_room() noexcept override { below_->make_room(); }
+  std::string doubt() const override { return below_->doubt(); }
+  void accept() override { below_->accept(); }
+  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return below_->scrub(from, bytes); }
+  void trim() noexcept override { below_->trim(); }
+
+ protected:
+  const std::shared_ptr<store> below_;
+};
+
+/// The same for a transaction.
+class wrapping_transaction : public transaction {
+ public:
+  explicit wrapping_transaction(std::unique_ptr<transaction> below) : below_(std::move(below)) {}
+
+  std::optional<std::string_view> get(table t, std::string_view key) const override { return below_->get(t, key); }
+  std::unique_ptr<cursor> open(table t) const override { return below_->open(t); }
+  std::uint64_t count(table t) const override { return below_->count(t); }
+  void put(table t, std::string_view key, std::string_view value) override { below_->put(t, key, value); }
+  void erase(table t, std::string_view key) override { below_->erase(t, key); }
+  void commit() override { below_->commit(); }
+
+ protected:
+  const std::unique_ptr<transaction> below_;
 };
 
 }  // namespace crema::storage

@@ -3,6 +3,8 @@
 // A change is a byte (the table; 128 more where the key is erased), the key, and the value where it is put, both with their lengths.
 #pragma once
 
+#include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,6 +36,8 @@ inline void append_change(std::string& out, const change& c) {
   out.append(one.view());
 }
 
+inline void apply_change(transaction& to, const change& c) { c.value ? to.put(c.where, c.key, *c.value) : to.erase(c.where, c.key); }
+
 /// Calls visit(change) for each, in their order. Throws decode_error.
 template <class Visit>
 void visit_changes(std::string_view encoded, Visit visit) {
@@ -46,5 +50,29 @@ void visit_changes(std::string_view encoded, Visit visit) {
     visit(c);
   }
 }
+
+/// For sorting changes: the first bytes of a key, as numbers that compare as it does. What it lacks is zero, so keys with equal prefixes
+/// may differ.
+struct key_prefix {
+  std::uint64_t first = 0, second = 0;
+
+  static key_prefix of(std::string_view key) noexcept {
+    const auto word_at = [&](std::size_t at) {
+      std::uint64_t word = 0;
+      std::memcpy(&word, key.data() + at, sizeof word);
+      return __builtin_bswap64(word);
+    };
+    if (key.size() >= 16) return {word_at(0), word_at(8)};
+    if (key.size() > 8) return {word_at(0), word_at(key.size() - 8) << 8 * (16 - key.size())};
+    key_prefix p;
+    for (std::size_t i = 0; i < key.size(); ++i) p.first |= std::uint64_t{static_cast<std::uint8_t>(key[i])} << 8 * (7 - i);
+    return p;
+  }
+
+  friend bool operator==(const key_prefix&, const key_prefix&) = default;
+  friend bool operator<(const key_prefix& a, const key_prefix& b) noexcept {
+    return (__uint128_t{a.first} << 64U | a.second) < (__uint128_t{b.first} << 64U | b.second);
+  }
+};
 
 }  // namespace crema::storage

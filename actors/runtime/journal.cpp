@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "storage/superseded.hpp"
+#include "storage/store.hpp"
 
 namespace crema::actors {
 

@@ -29,7 +29,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/batch_thread.hpp"
+#include "base/process/process.hpp"
 
 namespace crema::actors {
 

@@ -6,7 +6,6 @@
 
 #include "actors/recent_spans.hpp"
 #include "base/process/process.hpp"
-#include "base/process/random.hpp"
 #include "base/telemetry/log.hpp"
 #include "cluster/door/shard_messages.hpp"
 #include "storage/filtered/filtered_store.hpp"

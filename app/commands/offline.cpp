@@ -7,16 +7,16 @@
 
 #include "actors/runtime/clock.hpp"
 #include "app/commands/clustered_system.hpp"
-#include "base/process/random.hpp"
-#include "base/tls/trial_certificates.hpp"
+#include "base/process/process.hpp"
+#include "base/tls/development_certificates.hpp"
 #include "behaviors/systems.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/identity/machines.hpp"
 #include "http/identity/trial_tokens.hpp"
-#include "storage/directory/directory_contents.hpp"
-#include "storage/lmdb/page_damage.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/lmdb/page_check.hpp"
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
@@ -172,7 +172,7 @@ int recover(const cli::recover_options& options) {
 }
 
 int make_certificates(const cli::certificate_options& options) {
-  tls::make_trial_certificates(options.directory, options.names);
+  tls::make_development_certificates(options.directory, options.names);
   const auto at = [&](const std::string& file) { return (options.directory / file).string(); };
   const auto own = at(options.names.front() + ".pem"), key = at(options.names.front() + "-key.pem");
   std::cout << "Made " << options.names.size() << (options.names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"

@@ -14,7 +14,7 @@
 #include "actors/messaging/log_sink.hpp"
 #include "app/cli/cli.hpp"
 #include "app/outbound/postgresql/postgresql_copy.hpp"
-#include "base/process/random.hpp"
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/permissions.hpp"
 #include "behaviors/systems.hpp"

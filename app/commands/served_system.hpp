@@ -18,7 +18,7 @@
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "config/settings.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace crema::commands {
 

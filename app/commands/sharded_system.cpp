@@ -11,13 +11,12 @@
 
 #include "actors/runtime/reference_data.hpp"
 #include "app/commands/clustered_system.hpp"
-#include "base/process/random.hpp"
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "cluster/door/sharded_door.hpp"
 #include "cluster/links/shared_links.hpp"
-#include "storage/directory/directory_contents.hpp"
-#include "storage/directory/directory_lock.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 
 namespace crema::commands {

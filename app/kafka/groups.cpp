@@ -5,7 +5,7 @@
 #include <set>
 
 #include "app/kafka/requests.hpp"
-#include "base/process/random.hpp"
+#include "base/process/process.hpp"
 
 namespace crema::kafka {
 

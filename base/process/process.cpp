@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -10,13 +11,23 @@
 #include <systemd/sd-daemon.h>
 #include <time.h>
 #include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <random>
 #include <stdexcept>
 #include <thread>
 
 namespace crema::process {
+
+namespace {
+
+constexpr int keep_environment = 0;  // systemd's variables are read more than once
+
+request meaning_of(int signal) noexcept { return signal == SIGHUP ? request::reload : request::end; }
+
+}  // namespace
 
 std::uint64_t raise_descriptor_limit() {
   rlimit limit{};
@@ -31,7 +42,7 @@ std::uint64_t raise_descriptor_limit() {
 
 void pause_soon(std::chrono::milliseconds time) {
   const auto self = ::getpid();
-  constexpr timespec a_moment{0, 200'000'000};  // so that whoever asked for the pause is told
+  constexpr timespec a_moment{0, 200'000'000};  // so that the caller that asked for the pause is told
   const timespec lasts{time.count() / 1000, time.count() % 1000 * 1'000'000};
   // Nobody in a stopped process can wake it: another one does. After fork() in a process with threads, only such calls as these are safe.
   const auto waker = ::fork();
@@ -54,8 +65,14 @@ void open_standard_streams() {
   }
 }
 
+void schedule_as_batch() noexcept {
+  const sched_param none{};
+  (void)sched_setscheduler(0, SCHED_BATCH, &none);
+}
+
+std::uint64_t random_number() { return (static_cast<std::uint64_t>(std::random_device{}()) << 32U) ^ std::random_device{}(); }
+
 std::optional<int> inherited_socket() {
-  constexpr int keep_environment = 0;  // it is asked for more than once
   if (::sd_listen_fds(keep_environment) < 1) return std::nullopt;
   return SD_LISTEN_FDS_START;
 }
@@ -73,23 +90,9 @@ std::string inherited_address() {
   return name + ":" + port;
 }
 
-namespace {
-
-constexpr int keep_environment = 0;  // there is more to tell later
-
-const char* state_of(phase p) noexcept {
-  switch (p) {
-    case phase::ready: return "READY=1";
-    case phase::reloading: return "RELOADING=1";
-    case phase::stopping: break;
-  }
-  return "STOPPING=1";
-}
-
-}  // namespace
-
 void tell_service_manager(phase now, const std::string& status) {
-  ::sd_notify(keep_environment, (std::string(state_of(now)) + "\nSTATUS=" + status).c_str());
+  constexpr const char* states[] = {"READY=1", "RELOADING=1", "STOPPING=1"};  // in the order of `phase`
+  ::sd_notify(keep_environment, (std::string(states[static_cast<int>(now)]) + "\nSTATUS=" + status).c_str());
 }
 
 std::optional<std::chrono::milliseconds> watchdog_limit() {
@@ -99,12 +102,6 @@ std::optional<std::chrono::milliseconds> watchdog_limit() {
 }
 
 void tell_alive() { ::sd_notify(keep_environment, "WATCHDOG=1"); }
-
-namespace {
-
-request meaning_of(int signal) noexcept { return signal == SIGHUP ? request::reload : request::end; }
-
-}  // namespace
 
 signals::signals() {
   sigemptyset(&set_);

@@ -9,28 +9,27 @@
 
 namespace crema::process {
 
-// How many files and connections the process may have open.
-
-/// Raises the soft limit to the hard one, and tells how many descriptors there may be.
+/// Raises the soft limit of open files and connections to the hard one, and tells how many there may be.
 std::uint64_t raise_descriptor_limit();
 
-// Lets this process stand still for a while, as if its machine did: for drills.
-
-/// Returns at once; a moment later every thread stands still. Throws std::runtime_error where the process that would end the pause cannot
-/// be made.
+/// For drills: the process stands still for a while, as if its machine did. Returns at once; a moment later every thread stops.
+/// Throws std::runtime_error where the process that would end the pause cannot be made.
 void pause_soon(std::chrono::milliseconds time);
-
-// Descriptors 0, 1 and 2 as a program expects them.
 
 /// Opens /dev/null for each of standard input, output and error that the parent has closed: the next file that is opened would get its
 /// number, and what is meant for a terminal would be written into that file. Call before anything else opens a file.
 void open_standard_streams();
 
-// A listening socket that the parent hands down, as systemd's socket activation does.
+/// For a thread that works off what others began (docs/adr/0030): it may wait for a free core, and does not interrupt the thread that
+/// wakes it. Its share of the processor stays the same. Where the system refuses that, all goes on as it was.
+void schedule_as_batch() noexcept;
 
-/// The first of LISTEN_FDS sockets, where they are for this process (LISTEN_PID).
+/// What nobody can guess or repeat. It is passed on as seeds and ids, since nothing else asks for it on its own.
+std::uint64_t random_number();
+
+/// A listening socket that the parent hands down, as systemd's socket activation does:
+/// the first of LISTEN_FDS sockets, where they are for this process (LISTEN_PID).
 std::optional<int> inherited_socket();
-
 /// Where it listens: "127.0.0.1:8080", "[::]:8080". Empty where there is none, or it is no TCP socket.
 std::string inherited_address();
 
@@ -45,14 +44,13 @@ void tell_service_manager(phase now, const std::string& status);
 std::optional<std::chrono::milliseconds> watchdog_limit();
 void tell_alive();
 
-// The signals of a process that serves: taken in one place, by one thread, when it asks for them.
-
 /// What somebody outside wants.
 enum class request {
   end,     ///< SIGTERM, SIGINT
   reload,  ///< SIGHUP: open the log files anew, read secrets and certificates again
 };
 
+/// The signals of a process that serves: taken in one place, by one thread, when it asks for them.
 class signals {
  public:
   /// Every thread that is started from here on leaves these signals to wait(). What a write to a closed connection (SIGPIPE) or beyond

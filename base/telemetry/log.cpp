@@ -18,7 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/telemetry/log_file.hpp"
 #include "base/telemetry/log_queue.hpp"
 #include "behaviors/core/text.hpp"
 

@@ -1,6 +1,6 @@
-// Log lines on their way to their sinks: many threads add, one thread formats and writes.
+// Log lines on their way to their sinks: many threads add, one thread formats and writes. Private to base/telemetry.
 //
-// A line may have to last: who adds it is told when it is on disk, or that it could not be brought there. All such lines of one round
+// A line may have to last: its caller is told when it is on disk, or that it could not be brought there. All such lines of one round
 // share one sync.
 //
 // The writing thread sleeps while lines gather, so that adding one costs a copy and not a wake-up of another thread: at three lines
@@ -9,19 +9,48 @@
 
 #include <spdlog/details/log_msg.h>
 #include <spdlog/sinks/sink.h>
-
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <cstdio>
+#include <filesystem>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <vector>
 
-#include "base/telemetry/log_file.hpp"
-
 namespace crema::telemetry {
+
+/// A rotating log file that can be made to last: what was written before sync() is on disk after it, in whichever file rotation left it.
+/// Used by the writing thread only.
+class log_file {
+ public:
+  /// Opened for appending, and not rotated on opening: a restart goes on in the same file. Throws where it cannot be opened.
+  log_file(const std::filesystem::path& path, std::uint64_t bytes_max, std::uint32_t files_max);
+
+  const spdlog::sink_ptr& sink() const noexcept { return sink_; }
+  /// Before a line that must last is written: from here on a rotation syncs what it closes.
+  void begin() noexcept { open_->owes = true; }
+  /// Goes on in a new file of the same name: somebody has moved the present one away. False: it cannot be opened, and lines are lost.
+  bool reopen() noexcept;
+  /// False: some of it may not be on disk, and is not tried again. The next line begins on a line of its own.
+  bool sync() noexcept;
+  /// -1: it is not open.
+  int descriptor() const noexcept { return open_->stream != nullptr ? ::fileno(open_->stream) : -1; }
+
+ private:
+  struct state {
+    std::FILE* stream = nullptr;  // spdlog's
+    bool owes = false, failed = false;
+    void write_out() noexcept;
+  };
+  const std::string path_;
+  std::shared_ptr<state> open_;
+  spdlog::sink_ptr sink_;
+};
 
 class log_queue {
  public:

@@ -1,14 +1,17 @@
 #include "base/tls/certificates.hpp"
 
+#include <openssl/ocsp.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
-
 #include <array>
+#include <fstream>
+#include <iterator>
+#include <memory>
 #include <stdexcept>
 
-namespace crema::tls {
+#include "base/process/freed.hpp"
 
-namespace ssl = boost::asio::ssl;
+namespace crema::tls {
 
 namespace {
 
@@ -17,7 +20,17 @@ void check(const boost::system::error_code& e, const named_file& f, const std::s
   if (e) throw std::invalid_argument(f.setting + " names " + f.path.string() + ", which is not " + wanted + ", in PEM: " + e.message());
 }
 
+int answer_with_staple(SSL* connection, void* staple) {
+  const auto& bytes = *static_cast<const std::string*>(staple);
+  auto* const copy = OPENSSL_memdup(bytes.data(), bytes.size());  // OpenSSL frees it
+  if (copy == nullptr) return SSL_TLSEXT_ERR_NOACK;
+  SSL_set_tlsext_status_ocsp_resp(connection, copy, static_cast<long>(bytes.size()));
+  return SSL_TLSEXT_ERR_OK;
+}
+
 }  // namespace
+
+namespace ssl = boost::asio::ssl;
 
 void show(ssl::context& context, const named_file& certificate, const named_file& key) {
   boost::system::error_code e;
@@ -40,6 +53,23 @@ std::string name_of_peer(const SSL* connection) {
   std::array<char, 256> name{};
   const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(shown), NID_commonName, name.data(), name.size());
   return size > 0 ? std::string(name.data(), static_cast<std::size_t>(size)) : std::string();
+}
+
+std::string read_staple(const named_file& file) {
+  std::ifstream in(file.path, std::ios::binary);
+  std::string bytes{std::istreambuf_iterator<char>(in), {}};
+  const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
+  const std::unique_ptr<OCSP_RESPONSE, process::freed<OCSP_RESPONSE_free>> read(
+      d2i_OCSP_RESPONSE(nullptr, &at, static_cast<long>(bytes.size())));
+  if (!read || OCSP_response_status(read.get()) != OCSP_RESPONSE_STATUS_SUCCESSFUL)
+    throw std::invalid_argument(file.setting + " names " + file.path.string() +
+                                ", which is no successful OCSP response in DER; openssl ocsp -respout writes one");
+  return bytes;
+}
+
+void send_staple(boost::asio::ssl::context& context, const std::string& staple) {
+  SSL_CTX_set_tlsext_status_cb(context.native_handle(), answer_with_staple);
+  SSL_CTX_set_tlsext_status_arg(context.native_handle(), const_cast<std::string*>(&staple));
 }
 
 }  // namespace crema::tls

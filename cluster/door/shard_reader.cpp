@@ -5,7 +5,7 @@
 #include <fstream>
 #include <utility>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -7,7 +7,7 @@
 #include "actors/runtime/reference_data.hpp"
 #include "base/telemetry/log.hpp"
 #include "cluster/door/forwarded.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/tables/homes.hpp"
 
 namespace crema::cluster {

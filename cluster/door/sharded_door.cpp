@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "behaviors/core/placement.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 
 namespace crema::cluster {
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/superseded.hpp"
+#include "storage/store.hpp"
 
 namespace crema::cluster {
 

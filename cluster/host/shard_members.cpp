@@ -4,7 +4,7 @@
 
 #include "base/telemetry/log.hpp"
 #include "cluster/host/shard_host.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 
 namespace crema::cluster {

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "cluster/host/shard_host.hpp"
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/format.hpp"

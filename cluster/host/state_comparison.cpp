@@ -15,7 +15,7 @@ using storage::table;
 
 constexpr std::string_view piece_key = "piece";
 
-// What a replica keeps about itself (replica_format.hpp, state_place.hpp).
+// What a replica keeps about itself (replica_format.hpp, storage::state_place).
 bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key.starts_with("replica")); }
 
 std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "base/tls/certificates.hpp"
-#include "base/tls/staple.hpp"
 
 namespace crema::http {
 

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/process/random.hpp"
+#include "base/process/process.hpp"
 
 namespace crema::feed {
 

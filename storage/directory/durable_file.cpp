@@ -4,10 +4,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <string>
+#include <utility>
 
 #include "storage/store.hpp"
 
@@ -17,45 +19,19 @@ namespace {
 
 namespace fs = std::filesystem;
 
-[[noreturn]] void refuse(const char* doing, const fs::path& path, int why) {
-  throw storage_error(
-      why == ENOSPC || why == EDQUOT ? storage_errc::full : storage_errc::io,
-      std::string("Cannot ") + doing + " " + path.string() + ": " + std::strerror(why) + "; look at the disk and who may write there.");
-}
-
 // "data" and "data/" are in the working directory.
 fs::path parent_of(const fs::path& path) {
   const auto named = path.has_filename() ? path : path.parent_path();
   return named.has_parent_path() ? named.parent_path() : fs::path(".");
 }
 
-class open_file {
- public:
-  open_file(const fs::path& path, int flags, unsigned mode = 0) : path_(path), file_(open(path.c_str(), flags | O_CLOEXEC, mode)) {
-    if (file_ < 0) refuse("open", path_, errno);
-  }
-  ~open_file() { close(file_); }
-  open_file(const open_file&) = delete;
-  open_file& operator=(const open_file&) = delete;
+int open_or_refuse(const fs::path& path, int flags) {
+  const int file = open_private(path, flags);
+  if (file < 0) refuse_file("open", path, errno);
+  return file;
+}
 
-  void write_all(std::string_view text) {
-    while (!text.empty()) {
-      const auto n = write(file_, text.data(), text.size());
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) refuse("write", path_, errno);
-      text.remove_prefix(static_cast<std::size_t>(n));
-    }
-  }
-  void sync() {
-    if (fsync(file_) != 0) refuse("sync", path_, errno);
-  }
-
- private:
-  const fs::path& path_;
-  int file_;
-};
-
-// Whoever made it, or was ended before the name was synced, may not have made that durable. Where something is in it, somebody has.
+// Its maker may have ended before the name was synced, or never synced it. Where something is in it, the name was synced.
 // Above a directory that an operator made, crema may have no right to read.
 void sync_name_of_empty(const fs::path& directory) {
   std::error_code error;
@@ -63,9 +39,47 @@ void sync_name_of_empty(const fs::path& directory) {
   if (fs::is_empty(directory, error) && !error && access(above.c_str(), R_OK) == 0) sync_path(above);
 }
 
+thread_local const paced_sync* paced_on_this_thread = nullptr;
+
 }  // namespace
 
-void sync_path(const fs::path& path) { open_file(path, O_RDONLY).sync(); }
+void file_descriptor::reset(int file) noexcept {
+  if (file_ >= 0) close(file_);
+  file_ = file;
+}
+
+int open_private(const fs::path& path, int flags) noexcept { return open(path.c_str(), flags | O_CLOEXEC, private_file_mode); }
+
+bool write_all(int file, std::string_view bytes) noexcept {
+  while (!bytes.empty()) {
+    const auto n = write(file, bytes.data(), bytes.size());
+    if (n < 0 && errno != EINTR) return false;
+    if (n > 0) bytes.remove_prefix(static_cast<std::size_t>(n));
+  }
+  return true;
+}
+
+bool read_at(int file, std::uint64_t from, std::size_t bytes_max, std::string& into) {
+  into.resize(bytes_max);
+  for (std::size_t done = 0; done < into.size();) {
+    const auto n = pread(file, into.data() + done, into.size() - done, static_cast<off_t>(from + done));
+    if (n < 0 && errno != EINTR) return false;
+    if (n == 0) into.resize(done);
+    if (n > 0) done += static_cast<std::size_t>(n);
+  }
+  return true;
+}
+
+void refuse_file(std::string_view doing, const fs::path& path, int why) {
+  throw storage_error(
+      why == ENOSPC || why == EDQUOT ? storage_errc::full : storage_errc::io,
+      "Cannot " + std::string(doing) + " " + path.string() + ": " + std::strerror(why) + "; look at the disk and who may write there.");
+}
+
+void sync_path(const fs::path& path) {
+  const file_descriptor file(open_or_refuse(path, O_RDONLY));
+  if (fsync(file.get()) != 0) refuse_file("sync", path, errno);
+}
 
 void make_private_directories(const fs::path& directory) {
   if (directory.empty()) return;
@@ -78,23 +92,53 @@ void make_private_directories(const fs::path& directory) {
   sync_path(above);
 }
 
+void make_empty_directory(const fs::path& directory) {
+  make_private_directories(directory);
+  std::error_code error;
+  if (!fs::is_empty(directory, error) || error)
+    throw storage_error(storage_errc::unsupported, "The directory " + directory.string() + " is not empty; copy into a new one.");
+}
+
 void replace_file(const fs::path& path, std::string_view text) {
   const fs::path fresh = path.string() + ".new";
   {
-    open_file file(fresh, O_WRONLY | O_CREAT | O_TRUNC, private_file_mode);
-    file.write_all(text);
-    file.sync();
+    const file_descriptor file(open_or_refuse(fresh, O_WRONLY | O_CREAT | O_TRUNC));
+    if (!write_all(file.get(), text)) refuse_file("write", fresh, errno);
+    if (fsync(file.get()) != 0) refuse_file("sync", fresh, errno);
   }
   rename_durably(fresh, path);
 }
 
 void remove_file(const fs::path& path) {
-  if (unlink(path.c_str()) != 0 && errno != ENOENT) refuse("remove", path, errno);
+  if (unlink(path.c_str()) != 0 && errno != ENOENT) refuse_file("remove", path, errno);
 }
 
 void rename_durably(const fs::path& from, const fs::path& to) {
-  if (std::rename(from.c_str(), to.c_str()) != 0) refuse("rename", from, errno);
+  if (std::rename(from.c_str(), to.c_str()) != 0) refuse_file("rename", from, errno);
   sync_path(parent_of(to));
+}
+
+// Few pieces, however large the file: each takes the device's latency.
+bool write_back_in_pieces(int file, std::uint64_t from, std::uint64_t to) noexcept {
+  constexpr std::uint64_t piece_bytes_min = 512U << 10U, pieces_max = 128;
+  if (sync_file_range(file, 0, 0, 0) != 0 && (errno == ENOSYS || errno == EPERM)) return true;  // a sandbox without this call
+  for (const auto piece = std::max(piece_bytes_min, (to - from) / pieces_max); from < to; from += piece)
+    if (sync_file_range(file, static_cast<off_t>(from), static_cast<off_t>(std::min(piece, to - from)),
+                        SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0)
+      return false;
+  return true;
+}
+
+paced_sync::paced_sync(int file, std::uint64_t old_bytes) noexcept : file_(file), old_bytes_(old_bytes) { paced_on_this_thread = this; }
+
+paced_sync::~paced_sync() { paced_on_this_thread = nullptr; }
+
+bool paced_sync::before_sync(int file) noexcept {
+  if (paced_on_this_thread == nullptr || paced_on_this_thread->file_ != file) return true;
+  const auto old_bytes = std::exchange(paced_on_this_thread, nullptr)->old_bytes_;
+  struct stat found {};
+  return fstat(file, &found) == 0 && write_back_in_pieces(file, 0, old_bytes) &&
+         write_back_in_pieces(file, old_bytes, static_cast<std::uint64_t>(found.st_size));
 }
 
 }  // namespace crema::storage

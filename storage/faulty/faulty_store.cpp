@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 
 namespace crema::storage {
 

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/batch_thread.hpp"
+#include "base/process/process.hpp"
 #include "storage/filtered/bloom_filter.hpp"
+#include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/wrapping_store.hpp"
 
 namespace crema::storage {
 

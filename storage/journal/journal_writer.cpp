@@ -5,8 +5,8 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "storage/journal/journal_reader.hpp"
-#include "storage/key_prefix.hpp"
 #include "storage/tables/idempotency.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/lmdb/data_file.hpp"
 #include "storage/lmdb/lmdb_error.hpp"

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 
 namespace crema::storage {

@@ -1,7 +1,7 @@
 // What a directory holds before LMDB is asked to open it. Private to storage/lmdb.
 //
 // Problem: LMDB makes a file that is missing or has no bytes, so a store that was lost or cut to nothing would come up as an empty one.
-// Solution: a new one is made only where nothing was, and the directory says so before it is (storage/directory/directory_contents).
+// Solution: a new one is made only where nothing was, and the directory says so before it is (storage/directory/data_directory).
 #pragma once
 
 #include <cstdint>

@@ -11,9 +11,8 @@
 #include <stdexcept>
 #include <string>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/directory/paced_sync.hpp"
 #include "storage/lmdb/data_copy.hpp"
 #include "storage/lmdb/free_pages.hpp"
 #include "storage/lmdb/lmdb_error.hpp"
@@ -356,10 +355,7 @@ void environment::require_disk_space() const {
 }
 
 void environment::copy_to(const fs::path& directory, const std::stop_token& stop) {
-  make_private_directories(directory);
-  std::error_code error;
-  if (!fs::is_empty(directory, error) || error)
-    throw storage_error(storage_errc::unsupported, "The directory " + directory.string() + " is not empty; copy into a new one.");
+  make_empty_directory(directory);
   copy_data_file(env_, directory, {usage().bytes_used, options_.reserve_bytes + options_.preallocate_bytes, stop});
 }
 

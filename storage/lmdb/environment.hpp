@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "storage/directory/directory_lock.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/data_file.hpp"
 #include "storage/lmdb/file_map.hpp"
 #include "storage/lmdb/lmdb_store.hpp"

@@ -20,8 +20,6 @@ namespace {
 MDB_val to_val(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 std::string_view to_view(const MDB_val& v) { return {static_cast<const char*>(v.mv_data), v.mv_size}; }
 
-bool is_key(std::string_view key) { return !key.empty() && key.size() <= max_key_bytes; }
-
 std::uint64_t count_in(MDB_txn* txn, MDB_dbi dbi) {
   MDB_stat stat{};
   check(mdb_stat(txn, dbi, &stat), "count");
@@ -87,7 +85,7 @@ void check_neighbours(lmdb_cursor& at, std::string_view key) {
 }
 
 std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, table t, std::string_view key) {
-  if (!is_key(key)) return std::nullopt;  // nothing can be stored there
+  if (!is_valid_key(key)) return std::nullopt;  // nothing can be stored there
   auto k = to_val(key);
   MDB_val v{};
   const int rc = mdb_get(txn, env.dbi(t), &k, &v);
@@ -191,9 +189,7 @@ class lmdb_transaction final : public transaction {
   std::uint64_t count(table t) const override { return count_in(live(), env_.dbi(t)); }
 
   void put(table t, std::string_view key, std::string_view value) override {
-    if (!is_key(key))
-      throw storage_error(storage_errc::unsupported, "A key of " + std::to_string(key.size()) + " bytes cannot be stored; keys have 1 to " +
-                                                         std::to_string(max_key_bytes) + " bytes.");
+    if (!is_valid_key(key)) refuse_key(key);
     append_check(t, key, value, written_);
     auto k = to_val(key);
     auto v = to_val(written_);
@@ -202,7 +198,7 @@ class lmdb_transaction final : public transaction {
     done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer_of(t), &k, &v, 0) : appended, "write");
   }
   void erase(table t, std::string_view key) override {
-    if (!is_key(key)) return;
+    if (!is_valid_key(key)) return;
     auto k = to_val(key);
     auto* const at = writer_of(t);
     const int rc = mdb_cursor_get(at, &k, nullptr, MDB_SET);

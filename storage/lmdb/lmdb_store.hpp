@@ -1,7 +1,7 @@
 // The store on a disk: one LMDB environment in a directory of its own.
 //
 // Durable means: LMDB's default mode, an fdatasync and a synchronous write of the meta page a commit; no flag that weakens it is used. One
-// process at a time that writes, or any number that read (storage/directory/directory_lock). Local file systems only, to write to. Read
+// process at a time that writes, or any number that read (storage/directory/data_directory). Local file systems only, to write to. Read
 // transactions are kept and renewed, so a snapshot costs about a microsecond. Threads: as storage/store.hpp says; a transaction is
 // committed or dropped by the thread that began it, and a thread that has one open must not begin another. Snapshots and transactions die
 // before the store.

@@ -12,9 +12,11 @@
 #include <array>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "storage/maintenance/maintenance.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -32,5 +34,24 @@ struct page_report {
 
 /// Throws storage_error: io (the file cannot be read), format (it is not an LMDB file of this kind).
 page_report check_pages(const std::filesystem::path& data_file);
+
+// For offline work (app/commands/offline.cpp), before LMDB opens the file: `verify` reports what is damaged, `restore` goes on with what it
+// needs and can read, and a file in doubt is not served.
+
+/// Nothing where there is no data file, or an empty one: opening the store says why. Throws storage_error: locked (a process writes to the
+/// directory), and what check_pages throws.
+std::optional<page_report> look_at_pages(const std::filesystem::path& directory);
+
+/// The report of `verify` on pages that are not sound: their faults, and what can still be restored. Nothing else was looked at.
+verify_report report_of(const page_report& pages);
+
+/// Before a restore from `backup`. Only the journal and what tells of it have to be sound; and of a damaged journal, what lies
+/// before the damage, where the target is an offset there. Throws storage_error (corrupt) otherwise, with the place, and with the
+/// last offset that can be restored where there is one.
+void require_readable(const std::filesystem::path& backup, const restore_target& target);
+
+/// Where the store of `directory` is open, locked, and in doubt (store::doubt): before anything of it is read. Throws storage_error
+/// (corrupt), with the first fault, where its pages are not sound.
+void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt);
 
 }  // namespace crema::storage

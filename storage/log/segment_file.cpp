@@ -11,7 +11,6 @@
 #include <cstring>
 
 #include "storage/directory/durable_file.hpp"
-#include "storage/directory/paced_sync.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

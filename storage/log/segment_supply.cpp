@@ -6,7 +6,7 @@
 #include <exception>
 #include <string>
 
-#include "base/process/batch_thread.hpp"
+#include "base/process/process.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 

@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/batch_thread.hpp"
-#include "storage/logged/shard.hpp"
-#include "storage/logged/state_place.hpp"
+#include "base/process/process.hpp"
+#include "storage/logged/logged_store.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

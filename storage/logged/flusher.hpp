@@ -19,7 +19,6 @@
 
 #include "storage/logged/logged_store.hpp"
 #include "storage/logged/merged_reads.hpp"
-#include "storage/logged/state_place.hpp"
 #include "storage/memtable/memtable.hpp"
 #include "storage/store.hpp"
 

@@ -4,8 +4,7 @@
 
 #include "behaviors/core/codec.hpp"
 #include "storage/log/log_recovery.hpp"
-#include "storage/logged/shard.hpp"
-#include "storage/logged/state_place.hpp"
+#include "storage/logged/logged_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
 

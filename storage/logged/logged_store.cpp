@@ -3,17 +3,16 @@
 #include <array>
 #include <optional>
 #include <stdexcept>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include "storage/directory/directory_contents.hpp"
+#include "behaviors/core/codec.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/flusher.hpp"
 #include "storage/logged/merged_reads.hpp"
-#include "storage/logged/shard.hpp"
 #include "storage/logged/state_copy.hpp"
-#include "storage/logged/state_place.hpp"
-#include "storage/logged/store_to_read.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -21,6 +20,8 @@ namespace crema::storage {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::string_view place_key = "place";  // FROZEN
 
 // The state store with what is in memory over it, as of one commit.
 class merged_snapshot final : public snapshot {
@@ -116,14 +117,12 @@ class logged_transaction final : public transaction {
 
   void put(table t, std::string_view key, std::string_view value) override {
     require_open();
-    if (!is_key(key))
-      throw storage_error(storage_errc::unsupported, "A key of " + std::to_string(key.size()) + " bytes cannot be stored; keys have 1 to " +
-                                                         std::to_string(max_key_bytes) + " bytes.");
+    if (!is_valid_key(key)) refuse_key(key);
     add({t, key, value});
   }
   void erase(table t, std::string_view key) override {
     require_open();
-    if (is_key(key)) add({t, key, std::nullopt});
+    if (is_valid_key(key)) add({t, key, std::nullopt});
   }
 
   void commit() override {
@@ -133,8 +132,6 @@ class logged_transaction final : public transaction {
   }
 
  private:
-  static bool is_key(std::string_view key) { return !key.empty() && key.size() <= max_key_bytes; }
-
   void add(const change& c) {
     if (own_ && indexed_[static_cast<std::size_t>(c.where)]) own_->insert(c.where, c.key, c.value, own_number);
     append_change(changes_, c);
@@ -220,10 +217,8 @@ class logged_store final : public replica_store {
 
   // Has its name once it is whole: the state store as it is, and then what is in memory.
   void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
-    make_private_directories(directory);
+    make_empty_directory(directory);
     std::error_code error;
-    if (!fs::is_empty(directory, error) || error)
-      throw storage_error(storage_errc::unsupported, "The directory " + directory.string() + " is not empty; copy into a new one.");
     const auto unfinished = directory / unfinished_copy_name;
     try {
       const auto memory = memory_.now();
@@ -407,6 +402,30 @@ std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const st
   log_replay all(place, *missing);
   for (const auto& e : behind) all.take(e);
   return std::make_unique<logged_store>(std::move(state), no_log(), place.log_id, std::move(missing), options, nullptr);
+}
+
+std::optional<state_place> read_place(const snapshot& state) try {
+  const auto bytes = state.get(table::applied, place_key);
+  if (!bytes) return std::nullopt;
+  wire::reader in(*bytes);
+  state_place place;
+  place.log_id = in.fixed64();
+  place.index = in.fixed64();
+  place.closed = in.byte() != 0;
+  if (!in.done()) place.copy_of = in.fixed64();
+  return place;
+} catch (const decode_error& e) {
+  throw storage_error(storage_errc::corrupt,
+                      std::string("What the data file says of its log cannot be read (") + e.what() + "); restore a backup.");
+}
+
+void put_place(transaction& state, const state_place& place) {
+  std::string bytes;
+  wire::put_fixed64(bytes, place.log_id);
+  wire::put_fixed64(bytes, place.index);
+  bytes.push_back(place.closed ? '\1' : '\0');
+  if (place.copy_of != 0) wire::put_fixed64(bytes, place.copy_of);
+  state.put(table::applied, place_key, bytes);
 }
 
 }  // namespace crema::storage

@@ -8,7 +8,7 @@
 // A memtable that has grown to `flush_bytes` is put aside and written to the state store, while a new one takes what comes; then the log
 // lets go of what it held. A reader sees both memtables over the state store as one, as they were at one commit, and waits for nobody.
 // What it sees is kept for it, so it is ended (storage_errc::expired) once `snapshot_bytes_max` were flushed since it began.
-// Where flushes cannot keep up, each commit waits a little, the longer the more is in memory (throttle.hpp); at `memory_bytes_max` it waits
+// Where flushes cannot keep up, each commit waits a little, the longer the more is in memory (flusher.hpp); at `memory_bytes_max` it waits
 // for a flush.
 // Opening it replays the log behind the state's place into memory. Closing it writes everything to the state store.
 //
@@ -20,12 +20,33 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "storage/log/write_ahead_log.hpp"
-#include "storage/logged/state_place.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
+
+/// A node that stands alone has one shard, whose leader it has always been.
+inline constexpr std::uint16_t the_shard = 0;
+inline constexpr std::uint64_t the_term = 1;
+
+/// How far a state store has come in which log: written with every flush.
+struct state_place {
+  std::uint64_t log_id = 0;
+  std::uint64_t index = 0;    ///< entries up to this one are in the state
+  bool closed = false;        ///< and there were no others when it was closed
+  std::uint64_t copy_of = 0;  ///< of a copy that nobody else committed to: id of the log by which it can be brought forward
+};
+
+/// It needs no log, and whatever log comes to lie beside it is not its own.
+inline state_place place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
+
+/// Nothing where none was ever written. Throws storage_error (corrupt).
+std::optional<state_place> read_place(const snapshot& state);
+void put_place(transaction& state, const state_place& place);
 
 struct logged_options {
   log_options log;
@@ -50,15 +71,16 @@ class commit_order {
   virtual void commit(std::string_view changes) = 0;
 };
 
-/// The store of a replica: others take part in the order of its commits, so whoever knows that order applies them (cluster/replica.hpp).
+/// The store of a replica: others take part in the order of its commits, so the replica, which knows that order, applies them
+/// (cluster/replica.hpp).
 class replica_store : public store {
  public:
   /// The next entry, which is committed. One thread; a transaction may be open on another.
   virtual void apply(std::uint64_t index, std::string_view changes) = 0;
 };
 
-/// `place`: how far `state` has come in which log (state_place.hpp). What is in the log behind that is applied by whoever knows what of it
-/// is committed. Throws storage_error.
+/// `place`: how far `state` has come in which log. The caller applies what is committed in the log behind that.
+/// Throws storage_error.
 std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_place& place,
                                                   std::shared_ptr<write_ahead_log> log, const logged_options& options, commit_order& order);
 
@@ -69,5 +91,10 @@ std::filesystem::path log_directory_of(const std::filesystem::path& data);
 /// Throws storage_error: corrupt (the log is damaged, missing, or of other data), format, full, io.
 std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
                                          const logged_options& options);
+
+/// A state store with what follows in its log, to be read only: for a caller that knows which entries those are (cluster/replica.hpp).
+/// `behind`: in their order, none left out. Throws storage_error (corrupt).
+std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_place& place, const std::vector<log_entry>& behind,
+                                          logged_options options);
 
 }  // namespace crema::storage

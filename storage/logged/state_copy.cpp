@@ -4,8 +4,7 @@
 #include <string>
 
 #include "storage/logged/flusher.hpp"
-#include "storage/logged/shard.hpp"
-#include "storage/logged/state_place.hpp"
+#include "storage/logged/logged_store.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

@@ -153,9 +153,7 @@ class memory_transaction final : public transaction {
   }
 
   void put(table t, std::string_view key, std::string_view value) override {
-    if (key.empty() || key.size() > max_key_bytes)
-      throw storage_error(storage_errc::unsupported, "A key of " + std::to_string(key.size()) + " bytes cannot be stored; keys have 1 to " +
-                                                         std::to_string(max_key_bytes) + " bytes.");
+    if (!is_valid_key(key)) refuse_key(key);
     if (!get(t, key)) ++grown_[at(t)];
     changes_[at(t)].insert_or_assign(std::string(key), std::optional<std::string>(std::string(value)));
   }

@@ -17,8 +17,8 @@
 #include <span>
 #include <string_view>
 
-#include "storage/key_prefix.hpp"
 #include "storage/memtable/arena.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 

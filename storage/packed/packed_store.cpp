@@ -10,7 +10,7 @@
 
 #include "behaviors/core/codec.hpp"
 #include "storage/packed/entry_block.hpp"
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 
 namespace crema::storage {
 
@@ -21,8 +21,6 @@ const std::string least_key(1, '\0');
 
 // To the row whose block a key belongs to. False: there is none.
 bool seek_block(cursor& rows, std::string_view key) { return rows.seek_before(std::string(key) + '\0'); }
-
-bool can_be(std::string_view key) noexcept { return !key.empty() && key.size() <= max_key_bytes; }
 
 // Whatever reads a block: damage is the store's error.
 template <class Read>
@@ -46,7 +44,7 @@ std::uint64_t count_entries(const snapshot& below) {
 class lookups {
  public:
   std::optional<std::string_view> find(cursor& rows, std::string_view key) {
-    if (!can_be(key) || !seek_block(rows, key)) return std::nullopt;
+    if (!is_valid_key(key) || !seek_block(rows, key)) return std::nullopt;
     auto value = readable([&] { return find_in_block(rows.value(), key); });
     if (!value) return std::nullopt;
     if (value->empty()) return std::string_view();
@@ -265,11 +263,11 @@ class packed_transaction final : public transaction {
     return count_entries(*below_);
   }
   void put(table t, std::string_view key, std::string_view value) override {
-    if (t != packed_table || !can_be(key)) return below_->put(t, key, value);
+    if (t != packed_table || !is_valid_key(key)) return below_->put(t, key, value);
     writer_.put(key, value);
   }
   void erase(table t, std::string_view key) override {
-    if (t != packed_table || !can_be(key)) return below_->erase(t, key);
+    if (t != packed_table || !is_valid_key(key)) return below_->erase(t, key);
     (void)writer_.erase(key);
   }
   void commit() override {

@@ -3,7 +3,7 @@
 #include <future>
 
 #include "storage/memory/memory_store.hpp"
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::backup_test {

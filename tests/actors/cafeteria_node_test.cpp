@@ -7,7 +7,7 @@
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::cafeteria_node_test {

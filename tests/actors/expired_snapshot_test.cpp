@@ -2,7 +2,7 @@
 // again.
 #include <nlohmann/json.hpp>
 
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 

@@ -1,7 +1,7 @@
 // The scrub of a node's store in virtual time: its pace, and who hears of damage.
 #include <nlohmann/json.hpp>
 
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"
 #include "tests/cluster/links/linked_node.hpp"

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "storage/memory/memory_store.hpp"
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 
 namespace crema::cluster::shared_state_test {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 
 namespace crema::sim {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 
 namespace crema::testing {
 

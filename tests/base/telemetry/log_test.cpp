@@ -15,7 +15,6 @@
 #include <thread>
 #include <vector>
 
-#include "base/telemetry/log_file.hpp"
 #include "base/telemetry/log_queue.hpp"
 
 namespace crema::telemetry::log_test {

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "tests/sim/sites/cluster_node.hpp"
 #include "tests/sim/sites/node_steps.hpp"

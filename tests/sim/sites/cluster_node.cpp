@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/lmdb/page_damage.hpp"
+#include "storage/lmdb/page_check.hpp"
 #include "storage/node_store.hpp"
-#include "storage/superseded.hpp"
+#include "storage/store.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/sim/sites/node_steps.hpp"
 

@@ -5,10 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/lmdb/page_check.hpp"
-#include "storage/lmdb/page_damage.hpp"
 #include "storage/log/log_recovery.hpp"
 #include "storage/log/log_repair.hpp"
 #include "storage/node_store.hpp"

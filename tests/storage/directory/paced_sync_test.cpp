@@ -1,4 +1,4 @@
-#include "storage/directory/paced_sync.hpp"
+#include "storage/directory/durable_file.hpp"
 
 #include <unistd.h>
 

@@ -12,7 +12,7 @@
 #include <functional>
 #include <thread>
 
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/lmdb_store.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/support/scratch_disk.hpp"

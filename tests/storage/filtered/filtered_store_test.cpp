@@ -16,8 +16,8 @@
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/filtered/bloom_filter.hpp"
 #include "storage/memory/memory_store.hpp"
+#include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/wrapping_store.hpp"
 
 namespace crema::storage::filtered_store_test {
 

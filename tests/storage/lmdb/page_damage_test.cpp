@@ -1,11 +1,11 @@
 // What verify and restore say of a data file whose pages are damaged: the place, and what can still be had.
-#include "storage/lmdb/page_damage.hpp"
+#include "storage/lmdb/page_check.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "storage/directory/directory_lock.hpp"
+#include "storage/directory/data_directory.hpp"
 #include "tests/storage/lmdb/data_file.hpp"
 
 namespace crema::page_damage_test {

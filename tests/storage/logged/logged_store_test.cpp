@@ -19,8 +19,6 @@
 #include "storage/log/segment_file.hpp"
 #include "storage/log/write_ahead_log.hpp"
 #include "storage/logged/flusher.hpp"
-#include "storage/logged/shard.hpp"
-#include "storage/logged/state_place.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/layout.hpp"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "storage/wrapping_store.hpp"
+#include "storage/store.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::maintenance_test {

@@ -1,4 +1,4 @@
-// Certificates for who has no authority of his own yet: an authority, and one for each door or node.
+// Certificates for development, where there is no authority yet: an authority, and one for each door or node.
 #pragma once
 
 #include <filesystem>
@@ -10,6 +10,6 @@ namespace crema::tls {
 /// Writes NAME.pem and NAME-key.pem for each name, in place of what was there: a host's, an address, or a node's of a cluster. They are
 /// signed by authority.pem and authority-key.pem in the same directory, which are made where they are missing. Valid for ten years. Throws
 /// std::runtime_error, storage::storage_error.
-void make_trial_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
+void make_development_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 
 }  // namespace crema::tls

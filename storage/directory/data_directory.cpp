@@ -1,4 +1,9 @@
-#include "storage/directory/directory_contents.hpp"
+#include "storage/directory/data_directory.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -6,8 +11,8 @@
 #include <cstring>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
-#include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -41,13 +46,56 @@ fs::path made(const fs::path& directory) {
   return directory;
 }
 
+// From linux/magic.h and statfs(2). LMDB needs coherent memory maps and locks, which these do not promise.
+constexpr std::pair<std::uint32_t, const char*> remote_file_systems[] = {{0x6969, "NFS"},      {0x517B, "SMB"},      {0xFF534D42, "CIFS"},
+                                                                         {0xFE534D42, "SMB2"}, {0x65735546, "FUSE"}, {0x01021997, "9P"},
+                                                                         {0x00C36400, "Ceph"}, {0x5346414F, "AFS"}};
+
+std::string holder_of(int file) {
+  std::array<char, 24> text{};
+  const auto n = pread(file, text.data(), text.size() - 1, 0);
+  const std::string pid(text.data(), n > 0 ? static_cast<std::size_t>(n) : 0);
+  return pid.empty() ? std::string{} : " (process " + pid + ")";
+}
+
+// Only for the message of the next process: a failure here changes nothing.
+void leave_pid(int file) {
+  const auto pid = std::to_string(getpid());
+  if (ftruncate(file, 0) != 0 || pwrite(file, pid.data(), pid.size(), 0) < 0) return;
+}
+
+void refuse_remote(const fs::path& directory) {
+  struct statfs found {};
+  if (statfs(directory.c_str(), &found) != 0) return;  // opening the lock file gives the better message
+  for (const auto& [magic, name] : remote_file_systems)
+    if (static_cast<std::uint32_t>(found.f_type) == magic)
+      throw storage_error(storage_errc::unsupported, "The data directory " + directory.string() + " is on " + name +
+                                                         ", which cannot keep data safe; choose a directory on a local disk.");
+}
+
+int opened(const fs::path& path, int flags, const char* right) {
+  const int file = open_private(path, flags);
+  if (file < 0)
+    throw storage_error(storage_errc::io, "Cannot open " + path.string() + ": " + std::strerror(errno) +
+                                              "; give crema's user the right to " + right + " there.");
+  return file;
+}
+
+// Nothing where the lock was taken, else why not.
+int try_lock(int file, int how) { return flock(file, how | LOCK_NB) == 0 ? 0 : errno; }
+
+[[noreturn]] void refuse_locked(const fs::path& directory, const std::string& who) {
+  throw storage_error(storage_errc::locked, "Another process" + who + " has the data directory " + directory.string() +
+                                                " open; stop it, or choose another directory.");
+}
+
 }  // namespace
 
 std::string name_of_shard(std::size_t shard) { return "shard-" + std::to_string(shard); }
 
-std::vector<std::filesystem::path> shard_directories(const std::filesystem::path& directory) {
-  std::vector<std::filesystem::path> all;
-  while (std::filesystem::exists(directory / name_of_shard(all.size()))) all.push_back(directory / name_of_shard(all.size()));
+std::vector<fs::path> shard_directories(const fs::path& directory) {
+  std::vector<fs::path> all;
+  while (fs::exists(directory / name_of_shard(all.size()))) all.push_back(directory / name_of_shard(all.size()));
   return all.empty() ? std::vector{directory} : all;
 }
 
@@ -89,7 +137,7 @@ void require_one_system(const fs::path& directory) {
 
 directory_of_several::directory_of_several(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
   const auto found = read_contents(directory_);
-  if (found ? !found->several : fs::exists(directory_ / "data.mdb"))
+  if (found ? !found->several : fs::exists(directory_ / data_file_name))
     refuse_format("the data directory " + directory_.string() +
                   " holds one system; serve that one without --all, or choose another directory with --data");
   contents_ = found.value_or(directory_contents{true, directory_state::whole, {}});
@@ -105,6 +153,35 @@ void directory_of_several::note_made(const std::vector<std::string>& systems) {
   for (const auto& s : systems)
     if (!has(s)) contents_.systems.push_back(s);
   if (contents_.systems.size() > before) write_contents(directory_, contents_);
+}
+
+directory_lock::directory_lock(const fs::path& directory, directory_use use) {
+  use == directory_use::write ? lock_to_write(directory) : lock_to_read(directory);
+}
+
+void directory_lock::lock_to_write(const fs::path& directory) {
+  refuse_remote(directory);
+  const auto path = directory / "lock";
+  file_.reset(opened(path, O_RDWR | O_CREAT, "write"));
+  auto why = try_lock(file_.get(), LOCK_EX);
+  if (why == EWOULDBLOCK) refuse_locked(directory, holder_of(file_.get()));
+  if (why == 0) {
+    directory_.reset(opened(directory, O_RDONLY | O_DIRECTORY, "read"));
+    why = try_lock(directory_.get(), LOCK_EX);
+  }
+  if (why == EWOULDBLOCK) refuse_locked(directory, " reads what is there and");
+  if (why != 0)
+    throw storage_error(storage_errc::unsupported,
+                        "Cannot lock " + path.string() + ": " + std::strerror(why) + "; choose a directory on a local disk.");
+  leave_pid(file_.get());
+}
+
+// Where a file system has no locks, nobody writes to the directory either: a writer is refused there.
+void directory_lock::lock_to_read(const fs::path& directory) {
+  directory_.reset(opened(directory, O_RDONLY | O_DIRECTORY, "read"));
+  if (try_lock(directory_.get(), LOCK_SH) != EWOULDBLOCK) return;
+  file_.reset(open_private(directory / "lock", O_RDONLY));
+  refuse_locked(directory, file_.get() >= 0 ? holder_of(file_.get()) : std::string{});
 }
 
 }  // namespace crema::storage

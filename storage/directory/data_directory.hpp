@@ -1,5 +1,5 @@
-// What a data directory says of itself in its file `contents`: whether it holds one system or several, and whether it was made to its
-// end. Format: docs/formats/README.md.
+// A data directory as a whole: the names in it, its lock, and its file `contents`. That says whether it holds one system or several, and
+// whether it was made to its end. Format: docs/formats/README.md.
 //
 // Problem: an absent or empty data file looks like a new one, and the directories of `serve SYSTEM` and `serve --all` look free to each
 // other. Solution: the file is there before anything else is, so that a new store is made only where nothing was.
@@ -8,13 +8,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "storage/directory/directory_lock.hpp"
+#include "storage/directory/durable_file.hpp"
 
 namespace crema::storage {
 
@@ -45,8 +44,26 @@ std::optional<directory_contents> read_contents(const std::filesystem::path& dir
 /// Durable when it returns. Throws storage_error (full, io).
 void write_contents(const std::filesystem::path& directory, const directory_contents& c);
 
-/// For who is about to serve one system from `directory`: throws storage_error (format) where it holds several.
+/// Before one system is served from `directory`: throws storage_error (format) where it holds several.
 void require_one_system(const std::filesystem::path& directory);
+
+enum class directory_use : std::uint8_t { write, read };
+
+/// A data directory belongs to one process that writes, or to any number that only read: by flock, which the kernel gives back when the
+/// process ends. LMDB itself would let two processes in, and its own locks do not survive two opens in one process.
+///
+/// A writer locks the file `lock` and the directory itself. A reader locks the directory alone, so a read-only medium can be read.
+class directory_lock {
+ public:
+  /// Throws storage_error: locked (names the holder), unsupported (a network file system, to write to), io.
+  explicit directory_lock(const std::filesystem::path& directory, directory_use use = directory_use::write);
+
+ private:
+  void lock_to_write(const std::filesystem::path& directory);
+  void lock_to_read(const std::filesystem::path& directory);
+
+  file_descriptor directory_, file_;
+};
 
 /// The directory of a node that serves several systems: locked as a whole for as long as this lives.
 class directory_of_several {

@@ -1,4 +1,4 @@
-#include "base/tls/trial_certificates.hpp"
+#include "base/tls/development_certificates.hpp"
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -115,7 +115,7 @@ identity read(const fs::path& directory, const std::string& name) {
 
 }  // namespace
 
-void make_trial_certificates(const fs::path& directory, const std::vector<std::string>& names) {
+void make_development_certificates(const fs::path& directory, const std::vector<std::string>& names) {
   const std::string authority = "authority";
   storage::make_private_directories(directory);
   if (!fs::exists(certificate_file(directory, authority))) write(directory, authority, make("Crema, for trying out", nullptr));
