@@ -9,8 +9,8 @@ namespace {
 rejection refusal_of(const storage::storage_error& e) {
   constexpr std::int64_t look_again_ms = 60'000;
   switch (e.code()) {
-    case storage::storage_errc::full: return {rejection_kind::overloaded, e.what(), {}, look_again_ms};
-    case storage::storage_errc::stopped: return {rejection_kind::stopped, e.what(), {}, 1000};
+    case storage::storage_errc::full: return rejection::overloaded(e.what(), look_again_ms);
+    case storage::storage_errc::stopped: return rejection::stopped(e.what());
     case storage::storage_errc::outdated:
     case storage::storage_errc::locked: return rejection::conflict(e.what());
     default: return rejection::invalid("directory", e.what());

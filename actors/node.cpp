@@ -223,14 +223,12 @@ std::optional<command_answer> node::parts::answered_before(const command_request
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
   return command_answer{
-      rejection{rejection_kind::failed, "What was answered under this Idempotency-Key before cannot be read, so nothing was done.", {}, 0},
-      {},
-      false};
+      rejection::failed("What was answered under this Idempotency-Key before cannot be read, so nothing was done."), {}, false};
 }
 
 std::optional<rejection> node::parts::overload() const {
-  const auto refused = [](std::string why) { return rejection{rejection_kind::overloaded, std::move(why), {}, 1000}; };
-  if (stopped || !started || journal->failed()) return rejection{rejection_kind::stopped, "The node is stopping.", {}, 1000};
+  const auto refused = [](std::string why) { return rejection::overloaded(std::move(why)); };
+  if (stopped || !started || journal->failed()) return rejection::stopped("The node is stopping.");
   if (shared->in_flight.load() >= static_cast<std::int64_t>(settings.in_flight_max))
     return refused("Too many requests are being handled (runtime.inFlightMax).");
   if (journal->depth() >= settings.journal_queue_max) return refused("The disk is behind (journal.queueMax).");
@@ -283,7 +281,7 @@ void node::skip_to(std::uint64_t next_offset) {
   request.record = std::make_shared<storage::journal_record>();
   request.record->at = p.shared->record_time();
   request.not_before = next_offset - 1;
-  (void)p.journal->append(std::move(request));
+  p.journal->append(std::move(request));
 }
 
 void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {

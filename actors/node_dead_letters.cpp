@@ -25,7 +25,7 @@ std::string_view name_of(letter_kind k) noexcept {
 }
 
 rejection refused(std::uint64_t id, const std::string& why) {
-  return {rejection_kind::conflict, "Dead letter " + std::to_string(id) + " cannot be replayed: " + why, {}, 0};
+  return rejection::conflict("Dead letter " + std::to_string(id) + " cannot be replayed: " + why);
 }
 
 constexpr const char* key_answered = "its Idempotency-Key has been answered since; the caller has asked again.";
@@ -136,7 +136,7 @@ void node::parts::remove_letter(std::uint64_t id, const storage::dead_letter& le
   request.on_durable.push_back([done] { done(std::nullopt); });
   const auto written = journal->append(std::move(request));
   if (!written) {
-    done(rejection{rejection_kind::stopped, "The node is stopping.", {}, 1000});
+    done(rejection::stopped("The node is stopping."));
     return;
   }
   for (const auto& m : written->messages) shared->dispatcher.dispatch(m);

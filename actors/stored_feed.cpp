@@ -59,7 +59,7 @@ bool stored_feed::write_notes(std::uint64_t in_term, notes changed, std::functio
   append_request request;
   request.derived.meta = std::move(changed);
   request.on_durable.emplace_back([awaited] { std::exchange(awaited->done, nullptr)(true); });
-  (void)p.journal->append(std::move(request));
+  p.journal->append(std::move(request));
   return true;
 }
 

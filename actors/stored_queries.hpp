@@ -34,7 +34,7 @@ class stored_queries {
       return read(*store_.read());
     } catch (const storage::storage_error& e) {
       if (e.code() != storage::storage_errc::expired) throw;
-      throw query_refused({rejection_kind::overloaded, e.what(), {}, 1000});
+      throw query_refused(rejection::overloaded(e.what()));
     }
   }
 

@@ -85,7 +85,7 @@ void bookkeeper::write_down() {
   append_request request;
   request.derived.meta.emplace_back(storage::books_key(), shared_.books.checkpoint());
   request.deferrable = true;
-  (void)shared_.journal.append(std::move(request));
+  shared_.journal.append(std::move(request));
 }
 
 }  // namespace crema::actors

@@ -150,8 +150,8 @@ void fault_keeper::look() {
   while (!lost_.empty() && lost_.begin()->first <= now) {
     auto d = std::move(lost_.begin()->second);
     lost_.erase(lost_.begin());
-    shared_.dispatcher.refuse(
-        *d.what, {rejection_kind::timed_out, "The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost.", {}, 0});
+    shared_.dispatcher.refuse(*d.what,
+                              rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost."));
   }
   tick();
 }

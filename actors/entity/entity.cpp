@@ -51,11 +51,8 @@ void entity::on_exit() {
   // A caller whose chain was cut half-way is told so: its partners' steps undo themselves, and asking again might overtake that.
   if (chain_ && chain_->cause && !must_arrive(*chain_->cause))
     shared_.dispatcher.refuse(
-        *chain_->cause,
-        {rejection_kind::failed,
-         "The '" + declaration().name + "' that handled the request was restarted; what others did for the request is being undone.",
-         {},
-         0});
+        *chain_->cause, rejection::failed("The '" + declaration().name +
+                                          "' that handled the request was restarted; what others did for the request is being undone."));
   if (chain_ && chain_->cause) record_handled(*chain_->cause, true, "restarted");
   chain_.reset();
   obstacle_.reset();
@@ -73,11 +70,8 @@ void entity::receive(delivery_ptr d) {
   } else if (backlog() < shared_.settings.mailbox_max || must_arrive(*d)) {
     make_obstacle().backlog.push_back(std::move(d));
   } else {
-    shared_.dispatcher.refuse(
-        *d, {rejection_kind::overloaded,
-             "Too many requests wait for " + declaration().name + " " + std::to_string(who_.id) + " (runtime.mailboxMax).",
-             {},
-             1000});
+    shared_.dispatcher.refuse(*d, rejection::overloaded("Too many requests wait for " + declaration().name + " " + std::to_string(who_.id) +
+                                                        " (runtime.mailboxMax)."));
   }
 }
 
@@ -207,7 +201,7 @@ bool entity::struck(delivery_ptr& d) {
 
 std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.deadline_ms != 0 && shared_.time.steady_ms() >= d.deadline_ms)
-    return rejection{rejection_kind::timed_out, "The '" + declaration().name + "' had no time left to handle the request.", {}, 0};
+    return rejection::timed_out("The '" + declaration().name + "' had no time left to handle the request.");
   if (d.kind != delivery_kind::request) return std::nullopt;
   if (!d.creates && !exists())
     return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");

@@ -87,7 +87,7 @@ void entity::on_seen(const seen_elsewhere& seen) {
     if (!decided)
       r.refused = std::move(decided.why());
     else if (!decided->events.empty() || !decided->asks.empty())
-      r.refused = rejection{rejection_kind::failed, "'" + context.name + "' was asked for what only reads, and wants to do more.", {}, 0};
+      r.refused = rejection::failed("'" + context.name + "' was asked for what only reads, and wants to do more.");
     else
       r.answer = std::move(decided->answer);
   }

@@ -109,7 +109,7 @@ std::optional<rejection> entity::no_room(const delivery& d, const std::vector<st
   if (d.acknowledged || must_arrive(d) || d.compensating) return std::nullopt;
   for (const auto& m : messages)
     if (const auto* full = shared_.dispatcher.without_room(m))
-      return rejection{rejection_kind::overloaded, "Too many messages wait for '" + full->name + "' (runtime.outboxMax).", {}, 1000};
+      return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
   return std::nullopt;
 }
 
@@ -172,7 +172,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
   outcome o;
   o.events = std::move(events);
   if (must_arrive(*d)) {
-    (void)record(d, o, {}, shared_.record_time());
+    record(d, o, {}, shared_.record_time());
     return;
   }
   auto history = std::make_shared<delivery>();  // it stands in for a caller who gets the refusal instead
@@ -182,7 +182,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
   history->causation = d->causation;
   history->correlation = d->correlation;
   history->trace = d->trace;
-  (void)record(history, o, {}, shared_.record_time());
+  record(history, o, {}, shared_.record_time());
   refuse(d, std::move(why));
 }
 
@@ -190,10 +190,8 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
 void entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   const bool answers_somebody = d->kind == delivery_kind::request || d->kind == delivery_kind::ask;
   if (answers_somebody && shared_.holds.any(self())) {
-    refuse(d, {rejection_kind::overloaded,
-               "The last step of " + declaration().name + " " + std::to_string(who_.id) + " may still be taken back; ask again.",
-               {},
-               1000});
+    refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
+                                    " may still be taken back; ask again."));
     return;
   }
   if (d->kind == delivery_kind::ask) {

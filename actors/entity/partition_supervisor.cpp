@@ -201,7 +201,7 @@ void partition_supervisor::forward(delivery_ptr d) {
   }
   const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
   if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id)) {
-    shared_.dispatcher.refuse(*d, {rejection_kind::overloaded, "Too many aggregates are awake (runtime.awakeMax).", {}, 1000});
+    shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
     return;
   }
   d->to.id = id;
@@ -265,7 +265,7 @@ void partition_supervisor::restart_later(std::uint64_t id) {
   append_request barrier;
   const auto self = caf::actor_cast<caf::actor>(this);
   barrier.on_durable.push_back([self, wait, id] { send_after(self, wait, restart_now{id}); });
-  (void)shared_.journal.append(std::move(barrier));
+  shared_.journal.append(std::move(barrier));
 }
 
 namespace {
@@ -332,7 +332,7 @@ void partition_supervisor::dead_letter(delivery& d, const std::string& error) {
     shared_.dispatcher.acknowledge(d);
   } else {
     d.depends_on = std::max(d.depends_on, written->sequence);
-    shared_.dispatcher.refuse(d, {rejection_kind::failed, "The '" + context_.name + "' failed to handle the request.", {}, 0});
+    shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
   }
 }
 

@@ -38,7 +38,7 @@ void arrivals::take(const arriving& a) {
     done(receipt);
   });
   if (b.last <= last) {
-    (void)shared_.journal.append(std::move(request));
+    shared_.journal.append(std::move(request));
     return;
   }
   storage::journal_record r;

@@ -45,7 +45,7 @@ caf::behavior bulkhead::make_behavior() {
 
 void bulkhead::on_exit() {
   for (auto& [number, c] : calls_)
-    send_to(c.asker, failure(c.ask, {rejection_kind::failed, "The bulkhead of '" + context_.name + "' was restarted.", {}, 0}));
+    send_to(c.asker, failure(c.ask, rejection::failed("The bulkhead of '" + context_.name + "' was restarted.")));
   calls_.clear();
   for (auto& d : waiting_) refuse(*d, "The bulkhead of '" + context_.name + "' was restarted.", 1000);
   waiting_.clear();
@@ -133,7 +133,7 @@ void bulkhead::pass_waiting() {
     if (d->deadline_ms > now)
       pass(std::move(d), now);
     else
-      shared_.dispatcher.refuse(*d, {rejection_kind::timed_out, "'" + context_.name + "' had no place in time.", {}, 0});
+      shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
   }
   publish();
 }
@@ -151,13 +151,13 @@ void bulkhead::sweep() {
     ++status_.timed_out;
     timed_out_counter_.add();
     last_error_ = "'" + context_.name + "' did not answer in time.";
-    send_to(c.asker, failure(c.ask, {rejection_kind::timed_out, last_error_, {}, 0}));
+    send_to(c.asker, failure(c.ask, rejection::timed_out(last_error_)));
     finish(number, std::move(c), call_result::failure);
   }
   if (a_waiting_one_is_late) {
     std::erase_if(waiting_, [&](const delivery_ptr& d) {
       if (d->deadline_ms > now) return false;
-      shared_.dispatcher.refuse(*d, {rejection_kind::timed_out, "'" + context_.name + "' had no place in time.", {}, 0});
+      shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
       return true;
     });
     publish();
@@ -177,7 +177,7 @@ void bulkhead::arm() {
 void bulkhead::refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms) {
   ++status_.refused;
   refused_counter_.add();
-  shared_.dispatcher.refuse(d, {rejection_kind::overloaded, why, {}, retry_after_ms});
+  shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
 }
 
 // For people who look from outside: health, metrics, /actuator/circuitbreakers.

@@ -76,7 +76,7 @@ class journal {
   void after_durable(caf::event_based_actor* who, Message message, std::optional<fence> guard = {}) {
     append_request barrier;
     barrier.guard = guard;
-    (void)append_and_tell(std::move(barrier), who, std::move(message));
+    append_and_tell(std::move(barrier), who, std::move(message));
   }
 
   /// From now on `where` accepts this epoch only.

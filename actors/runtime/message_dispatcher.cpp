@@ -33,14 +33,12 @@ std::vector<std::uint16_t> receivers_behind(const system_declaration& system, st
 // Only in a cluster does somebody live to hear that a recorded step may have been lost.
 rejection why_it_ends(const delivery& d) {
   if (d.recorded) return {rejection_kind::outcome_unknown, "The node lost its lead; whether this was carried out is not known.", {}, 1000};
-  return {rejection_kind::stopped, "The node is stopping.", {}, 1000};
+  return rejection::stopped("The node is stopping.");
 }
 
 rejection not_running(const context_declaration& context, const context_status& status) {
-  return {rejection_kind::stopped,
-          "The context '" + context.name + (status.has_run ? "' is stopped; try again when it runs." : "' is starting; try again soon."),
-          {},
-          1000};
+  return rejection::stopped("The context '" + context.name +
+                            (status.has_run ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
 }  // namespace
@@ -104,10 +102,8 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
   if (answers_somebody) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark_fault(name_of(*d), d->to, d->trace, hit->fault);
-      refuse(*d, {rejection_kind::overloaded,
-                  "Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax).",
-                  {},
-                  1000});
+      refuse(*d,
+             rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
       return true;
     }
   }
@@ -241,7 +237,7 @@ void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
     waiting->acknowledged = true;
     waiting->on_answer({no, {}, false});
   });
-  (void)shared_.journal.append(std::move(barrier));
+  shared_.journal.append(std::move(barrier));
 }
 
 void message_dispatcher::reply(delivery& d, ask_reply answer) {
@@ -268,7 +264,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
   }
   switch (again->kind) {
     case delivery_kind::request:
-    case delivery_kind::ask: refuse(*again, {rejection_kind::failed, "The request could not be handled.", {}, 0}); break;
+    case delivery_kind::ask: refuse(*again, rejection::failed("The request could not be handled.")); break;
     case delivery_kind::message:
     case delivery_kind::undo:  // its lane takes it up again a little later
       again->returns = 0;

@@ -47,6 +47,12 @@ struct rejection {
   static rejection invalid(std::string field, std::string detail) {
     return {rejection_kind::invalid, std::move(detail), std::move(field), 0};
   }
+  static rejection overloaded(std::string detail, std::int64_t retry_after_ms = 1000) {
+    return {rejection_kind::overloaded, std::move(detail), {}, retry_after_ms};
+  }
+  static rejection stopped(std::string detail) { return {rejection_kind::stopped, std::move(detail), {}, 1000}; }
+  static rejection timed_out(std::string detail) { return {rejection_kind::timed_out, std::move(detail), {}, 0}; }
+  static rejection failed(std::string detail) { return {rejection_kind::failed, std::move(detail), {}, 0}; }
 };
 
 template <class T>
