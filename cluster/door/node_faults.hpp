@@ -17,7 +17,7 @@
 #include "actors/runtime/clock.hpp"
 #include "behaviors/core/declaration.hpp"
 #include "behaviors/core/result.hpp"
-#include "cluster/links/link_fault.hpp"
+#include "cluster/links/links.hpp"
 
 namespace crema::cluster {
 

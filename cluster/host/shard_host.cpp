@@ -127,7 +127,7 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
     });
   };
   events.file = [this](const std::string&, const std::filesystem::path& file) { post([this, file] { on_state(file); }); };
-  links_ = parts_.connect ? parts_.connect(std::move(events)) : std::make_unique<links>(parts_.links, parts_.owner, std::move(events));
+  links_ = parts_.connect ? parts_.connect(std::move(events)) : open_links(parts_.links, parts_.owner, std::move(events));
   own_.address = links_->address();
   links_->set_cluster(cluster_id());
   for (const auto& address : parts_.join) links_->set_peer(address, address);

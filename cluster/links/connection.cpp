@@ -57,26 +57,31 @@ connection::connection(tcp::socket socket, std::shared_ptr<ssl::context> tls, st
       silence_max_(silence_max),
       user_(std::move(user)) {}
 
+// A completion handler that keeps the connection alive. An error closes the connection, and `next` runs only on an open one.
+template <class Next>
+auto connection::on_success(Next next) {
+  return [self = shared_from_this(), next](const error_code& e, const auto&... results) {
+    if (self->closed()) return;
+    if (e) return self->close(self->reason_of(e));
+    next(results...);
+  };
+}
+
 void connection::dial(const std::string& address, const hello& greeting) {
   watch();
-  send({frame_kind::hello, 0, encode_hello(greeting)});
+  send({frame_kind::hello, 0, encode(greeting)});
   if (const auto to = numeric_endpoint(address)) return connect(*to);  // the resolver looks for one name after the other
   const auto [host, port] = host_and_port(address);
-  resolver_.async_resolve(host, port, [self = shared_from_this()](const error_code& error, const tcp::resolver::results_type& found) {
-    if (self->closed()) return;
-    if (error) return self->close(self->reason_of(error));
-    // Any of them: where one does not answer, the next attempt may take another.
+  // Where one does not answer, the next attempt may take another.
+  const auto connect_to_any = [this](const tcp::resolver::results_type& found) {
     const auto one = static_cast<std::size_t>(steady::now().time_since_epoch().count()) % found.size();
-    self->connect(std::next(found.begin(), static_cast<std::ptrdiff_t>(one))->endpoint());
-  });
+    connect(std::next(found.begin(), static_cast<std::ptrdiff_t>(one))->endpoint());
+  };
+  resolver_.async_resolve(host, port, on_success(connect_to_any));
 }
 
 void connection::connect(const tcp::endpoint& to) {
-  socket_.async_connect(to, [self = shared_from_this()](const error_code& e) {
-    if (self->closed()) return;
-    if (e) return self->close(self->reason_of(e));
-    self->begin(ssl::stream_base::client);
-  });
+  socket_.async_connect(to, on_success([this] { begin(ssl::stream_base::client); }));
 }
 
 void connection::accept() {
@@ -88,11 +93,7 @@ void connection::begin(ssl::stream_base::handshake_type side) {
   send_without_delay(socket_);
   if (!context_) return begin_frames();
   tls_.emplace(socket_, *context_);
-  tls_->async_handshake(side, [self = shared_from_this()](const error_code& e) {
-    if (self->closed()) return;
-    if (e) return self->close(self->reason_of(e));
-    self->begin_frames();
-  });
+  tls_->async_handshake(side, on_success([this] { begin_frames(); }));
 }
 
 void connection::begin_frames() {
@@ -110,12 +111,10 @@ void connection::hand_to(std::shared_ptr<connection_user> user, std::chrono::mil
 
 void connection::read() {
   const auto room = frames_.room();
-  auto done = [self = shared_from_this()](const error_code& e, std::size_t bytes) {
-    if (self->closed()) return;
-    if (e) return self->close(self->reason_of(e));
-    self->frames_.filled(bytes);
-    self->take_frames();
-  };
+  auto done = on_success([this](std::size_t bytes) {
+    frames_.filled(bytes);
+    take_frames();
+  });
   if (tls_)
     tls_->async_read_some(net::buffer(room.data(), room.size()), std::move(done));
   else
@@ -139,7 +138,7 @@ void connection::take(const frame& f) {
   if (f.kind == frame_kind::welcome && f.number != link_version)
     return close("it speaks version " + std::to_string(f.number) + " of the links' format, this node " + std::to_string(link_version));
   if (f.kind == frame_kind::welcome)
-    if (const auto node = decode_welcome(f.payload).node; !proves(node)) return close("its certificate is not that of node " + node);
+    if (const auto node = decode<welcome>(f.payload).node; !proves(node)) return close("its certificate is not that of node " + node);
   const auto user = user_;  // it may hand the connection on, or close it
   user->on_frame(*this, f);
 }
@@ -163,20 +162,16 @@ void connection::send(const std::string& frames) {
 void connection::write() {
   if (closed() || !begun_ || writing() || unwritten_.empty()) return;
   being_written_.swap(unwritten_);
-  auto done = [self = shared_from_this()](const error_code& e, std::size_t) { self->after_write(e); };
+  auto done = on_success([this](std::size_t) {
+    being_written_.clear();
+    if (!unwritten_.empty()) return write();
+    const auto user = user_;
+    user->on_written(*this);
+  });
   if (tls_)
     net::async_write(*tls_, net::buffer(being_written_), std::move(done));
   else
     net::async_write(socket_, net::buffer(being_written_), std::move(done));
-}
-
-void connection::after_write(const error_code& e) {
-  if (closed()) return;
-  if (e) return close(reason_of(e));
-  being_written_.clear();
-  if (!unwritten_.empty()) return write();
-  const auto user = user_;
-  user->on_written(*this);
 }
 
 // Counts ticks, not time: after a pause of this process, what came meanwhile is read first. Each call ends the watch of the one before.

@@ -1,18 +1,28 @@
 // One TCP connection between two nodes: with TLS or in plain text, with frames on it, and an end if the other side is silent for too long.
-// It lives for as long as it is open. All of it runs on the links' thread.
+// It lives for as long as it is open. The engine is what all connections of a node share.
+//
+// Internal to this folder. All of it runs on the links' thread.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <chrono>
+#include <exception>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "cluster/links/frame.hpp"
+#include "cluster/links/links.hpp"
 
 namespace crema::cluster {
 
@@ -68,6 +78,8 @@ class connection : public std::enable_shared_from_this<connection> {
   bool closed() const noexcept { return user_ == nullptr; }
 
  private:
+  template <class Next>
+  auto on_success(Next next);
   void connect(const tcp::endpoint& to);
   void begin(net::ssl::stream_base::handshake_type side);
   void begin_frames();
@@ -75,7 +87,6 @@ class connection : public std::enable_shared_from_this<connection> {
   void take_frames();
   void take(const frame& f);
   void write();
-  void after_write(const error_code& e);
   void watch();
   std::string reason_of(const error_code& e);
 
@@ -93,6 +104,56 @@ class connection : public std::enable_shared_from_this<connection> {
   bool reading_ = true;
   std::string refused_because_;
   std::string unwritten_, being_written_;
+};
+
+inline constexpr std::string_view another_cluster = "it is in another cluster of the same name, which began by itself";
+
+struct engine {
+  const link_settings settings;
+  const link_owner owner;
+  const link_events events;
+  std::shared_ptr<net::ssl::context> certificates;                 ///< none: in plain text
+  net::io_context io{1};                                           ///< run by one thread, the links' thread
+  net::thread_pool disk{1};                                        ///< files are read and written there, since a disk may take its time
+  std::map<std::string, std::weak_ptr<connection>> arriving = {};  ///< files, by name
+  steady::time_point next_piece_at = {};
+  std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
+
+  /// Whether this node and another one belong together, as far as both know.
+  bool is_of_cluster(std::uint64_t other) const noexcept { return other == 0 || cluster_id == 0 || other == cluster_id; }
+
+  std::shared_ptr<connection> dial(const std::string& address, const std::string& node, link_purpose purpose,
+                                   std::shared_ptr<connection_user> user) {
+    auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(user));
+    const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
+    // One that is only known by its address goes by that, and may have any name.
+    c->dial(address, {link_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
+                      silence_ms_max, cluster_id});
+    return c;
+  }
+
+  /// Does `work` on the disk's thread, then `next` with its result, if the connection is still open. Where `work` throws, the other side is
+  /// told.
+  template <class Work, class Next>
+  void on_disk(connection& of, Work work, Next next) {
+    net::post(disk, [this, c = of.shared_from_this(), work = std::move(work), next = std::move(next)]() mutable {
+      try {
+        net::post(io, [c, next = std::move(next), result = work()]() mutable {
+          if (!c->closed()) next(std::move(result));
+        });
+      } catch (const std::exception& e) {
+        net::post(io, [c, why = std::string(e.what())] { c->refuse(why); });
+      }
+    });
+  }
+
+  /// When so many bytes of a file may go, so that all files together keep to their speed. A late one catches up a little.
+  steady::time_point reserve(std::size_t bytes) {
+    using namespace std::chrono;
+    const auto at = std::max(next_piece_at, steady::now() - milliseconds(20));
+    next_piece_at = at + nanoseconds(bytes * std::nano::den / settings.file_bytes_per_s);
+    return at;
+  }
 };
 
 }  // namespace crema::cluster

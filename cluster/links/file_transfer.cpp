@@ -4,21 +4,105 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "cluster/links/frame.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
 
+namespace {
+
 namespace fs = std::filesystem;
 
-namespace {
+// A file as pieces of frame_payload_max bytes, and a digest of those before the present place. One thread at a time.
+class file_pieces {
+ public:
+  /// `flags`: as for open(2). Throws storage_error, as the others do.
+  file_pieces(const fs::path& path, int flags) : path_(path), file_(::open(path.c_str(), flags | O_CLOEXEC, storage::private_file_mode)) {
+    if (file_ < 0) refuse("open");
+  }
+
+  ~file_pieces() { ::close(file_); }
+  file_pieces(const file_pieces&) = delete;
+  file_pieces& operator=(const file_pieces&) = delete;
+
+  /// The file's, at present.
+  std::uint64_t bytes() const {
+    struct stat s {};
+    if (::fstat(file_, &s) != 0) refuse("look at");
+    return static_cast<std::uint64_t>(s.st_size);
+  }
+
+  /// Everything before this place was read or written, and has this digest.
+  std::uint64_t place() const noexcept { return place_; }
+  std::uint64_t digest() const noexcept { return digest_; }
+
+  /// The next piece. Only the last one is shorter; empty: that was all.
+  std::string read() {
+    std::string piece(frame_payload_max, '\0');
+    std::size_t filled = 0;
+    while (filled < piece.size()) {
+      const auto n = ::pread(file_, piece.data() + filled, piece.size() - filled, static_cast<off_t>(place_ + filled));
+      if (n == 0) break;
+      if (n > 0)
+        filled += static_cast<std::size_t>(n);
+      else if (errno != EINTR)
+        refuse("read");
+    }
+    piece.resize(filled);
+    pass(piece);
+    return piece;
+  }
+
+  /// Reads on to that place for the digest, but a few pieces at most. True: it is there, or the file has no more.
+  bool read_towards(std::uint64_t place) {
+    for (int few = 0; few < 16 && place_ < place; ++few)
+      if (read().empty()) return true;
+    return place_ >= place;
+  }
+
+  void write(std::string_view piece) {
+    auto at = static_cast<off_t>(place_);
+    for (auto rest = piece; !rest.empty();) {
+      const auto n = ::pwrite(file_, rest.data(), rest.size(), at);
+      if (n < 0 && errno == EINTR) continue;
+      if (n < 0) refuse("write");
+      rest.remove_prefix(static_cast<std::size_t>(n));
+      at += n;
+    }
+    pass(piece);
+  }
+
+  void restart() noexcept { place_ = 0, digest_ = 0; }
+
+  /// Ends the file at the present place, and syncs it.
+  void finish() {
+    if (::ftruncate(file_, static_cast<off_t>(place_)) != 0 || ::fsync(file_) != 0) refuse("sync");
+  }
+
+ private:
+  void pass(std::string_view piece) noexcept {
+    if (piece.empty()) return;
+    digest_ = XXH3_64bits_withSeed(piece.data(), piece.size(), digest_);
+    place_ += piece.size();
+  }
+
+  [[noreturn]] void refuse(const char* doing) const {
+    const int why = errno;
+    throw storage::storage_error(why == ENOSPC || why == EDQUOT ? storage::storage_errc::full : storage::storage_errc::io,
+                                 std::string("Cannot ") + doing + " " + path_.string() + ": " + std::strerror(why));
+  }
+
+  const fs::path path_;
+  const int file_;
+  std::uint64_t place_ = 0, digest_ = 0;
+};
 
 std::string fixed64(std::uint64_t n) {
   std::string bytes;
@@ -59,178 +143,152 @@ void put_in_place(file_pieces& part, const fs::path& path, std::uint64_t bytes, 
   storage::rename_durably(part_of(path), path);
 }
 
+class file_sender : public connection_user, public std::enable_shared_from_this<file_sender> {
+ public:
+  file_sender(engine& e, std::shared_ptr<file_pieces> file, std::string name, std::function<void(const std::string& error)> done)
+      : engine_(e), file_(std::move(file)), name_(std::move(name)), done_(std::move(done)), pace_(e.io) {}
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::welcome) return c.send({frame_kind::file_offer, 0, fixed64(file_->bytes()) + name_});
+    if (f.kind == frame_kind::file_have) return skip(c, f.number, wire::reader(f.payload).fixed64());
+    if (f.kind == frame_kind::file_arrived) {
+      arrived_ = true;
+      return c.close("it has arrived");
+    }
+    if (f.kind != frame_kind::pong) refuse_frame(f);
+  }
+
+  void on_written(connection& c) override {
+    if (std::exchange(writes_piece_, false)) read_next(c);
+  }
+
+  void on_tick(connection& c) override { c.send({frame_kind::ping, 0, {}}); }
+  void on_closed(const std::string& why) override { done_(arrived_ ? std::string() : why); }
+
+ private:
+  // What the other side has is read here for its digest only.
+  void skip(connection& c, std::uint32_t pieces, std::uint64_t digest) {
+    engine_.on_disk(
+        c, [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
+        [self = shared_from_this(), &c, pieces, digest](bool there) {
+          if (!there) return self->skip(c, pieces, digest);
+          const auto& file = *self->file_;
+          if (file.place() != pieces * std::uint64_t{frame_payload_max} || file.digest() != digest)
+            self->file_->restart();  // of another file
+          self->read_next(c);
+        });
+  }
+
+  void read_next(connection& c) {
+    engine_.on_disk(
+        c, [file = file_] { return file->read(); },
+        [self = shared_from_this(), &c](std::string piece) {
+          if (piece.empty()) return c.send({frame_kind::file_end, pieces_in(self->file_->place()), fixed64(self->file_->digest())});
+          self->send_at(c.shared_from_this(), std::move(piece));
+        });
+  }
+
+  void send_at(std::shared_ptr<connection> c, std::string piece) {
+    pace_.expires_at(engine_.reserve(piece.size()));
+    pace_.async_wait([self = shared_from_this(), c = std::move(c), piece = std::move(piece)](const error_code&) {
+      if (c->closed()) return;
+      self->writes_piece_ = true;
+      c->send({frame_kind::file_piece, pieces_in(self->file_->place() - piece.size()), piece});
+    });
+  }
+
+  engine& engine_;
+  const std::shared_ptr<file_pieces> file_;
+  const std::string name_;
+  const std::function<void(const std::string& error)> done_;
+  net::steady_timer pace_;
+  bool writes_piece_ = false, arrived_ = false;
+};
+
+class file_receiver : public connection_user, public std::enable_shared_from_this<file_receiver> {
+ public:
+  file_receiver(engine& e, std::string node) : engine_(e), node_(std::move(node)) {}
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::ping) return;  // on_tick() speaks
+    if (f.kind == frame_kind::file_offer && !file_) return take_offer(c, f);
+    if (!file_ || (f.kind != frame_kind::file_piece && f.kind != frame_kind::file_end)) refuse_frame(f);
+    if (f.number == 0) file_->restart();  // what was there is of another file
+    if (f.number != pieces_in(file_->place())) refuse_frame(f);
+    if (f.kind == frame_kind::file_piece) return take_piece(c, f);
+    finish(c, wire::reader(f.payload).fixed64());
+  }
+
+  /// While the disk is busy, pings are not read: the sender hears that this side lives.
+  void on_tick(connection& c) override { c.send({frame_kind::pong, 0, {}}); }
+
+  void on_closed(const std::string& why) override {
+    telemetry::log(telemetry::level::info, "the connection for a file has ended",
+                   {{"node", node_}, {"file", path_.filename()}, {"why", why}});
+  }
+
+ private:
+  void take_offer(connection& c, const frame& f) {
+    wire::reader in(f.payload);
+    bytes_ = in.fixed64();
+    check_name(in.rest());
+    path_ = engine_.owner.directory / in.rest();
+    // Its sender has begun anew, or another node sends it now. What the old connection wrote is behind us on the disk's thread.
+    std::erase_if(engine_.arriving, [](const auto& one) { return one.second.expired(); });
+    if (const auto old = std::exchange(engine_.arriving[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent anew");
+    c.stop_reading();
+    engine_.on_disk(
+        c, [path = path_, bytes = bytes_] { return open_part(path, bytes); },
+        [self = shared_from_this(), &c](std::shared_ptr<file_pieces> part) {
+          self->file_ = std::move(part);
+          self->look_back(c, static_cast<std::uint32_t>(self->file_->bytes() / frame_payload_max));  // whole ones
+        });
+  }
+
+  void look_back(connection& c, std::uint32_t pieces) {
+    engine_.on_disk(
+        c, [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
+        [self = shared_from_this(), &c, pieces](bool there) {
+          if (!there) return self->look_back(c, pieces);
+          c.send({frame_kind::file_have, pieces_in(self->file_->place()), fixed64(self->file_->digest())});
+          c.read_on();
+        });
+  }
+
+  void take_piece(connection& c, const frame& f) {
+    if (f.payload.size() > bytes_ - file_->place()) refuse_frame(f);
+    c.stop_reading();
+    engine_.on_disk(
+        c, [file = file_, piece = std::string(f.payload)] { return file->write(piece), true; }, [&c](bool) { c.read_on(); });
+  }
+
+  void finish(connection& c, std::uint64_t digest) {
+    c.stop_reading();
+    engine_.on_disk(
+        c, [file = file_, path = path_, bytes = bytes_, digest] { return put_in_place(*file, path, bytes, digest), true; },
+        [self = shared_from_this(), &c](bool) {
+          c.send({frame_kind::file_arrived, 0, {}});
+          c.read_on();
+          self->engine_.events.file(self->node_, self->path_);
+        });
+  }
+
+  engine& engine_;
+  const std::string node_;
+  fs::path path_;
+  std::uint64_t bytes_ = 0;  // that the file will have
+  std::shared_ptr<file_pieces> file_;
+};
+
 }  // namespace
 
-file_sender::file_sender(engine& e, std::shared_ptr<file_pieces> file, std::string name, std::function<void(const std::string& error)> done)
-    : engine_(e), file_(std::move(file)), name_(std::move(name)), done_(std::move(done)), pace_(e.io) {}
-
-void file_sender::on_frame(connection& c, const frame& f) {
-  if (f.kind == frame_kind::welcome) return c.send({frame_kind::file_offer, 0, fixed64(file_->bytes()) + name_});
-  if (f.kind == frame_kind::file_have) return skip(c, f.number, wire::reader(f.payload).fixed64());
-  if (f.kind == frame_kind::file_arrived) {
-    arrived_ = true;
-    return c.close("it has arrived");
-  }
-  if (f.kind != frame_kind::pong) refuse_frame(f);
+std::shared_ptr<connection_user> make_file_sender(engine& e, const fs::path& file, std::string name,
+                                                  std::function<void(const std::string& error)> done) {
+  return std::make_shared<file_sender>(e, std::make_shared<file_pieces>(file, O_RDONLY), std::move(name), std::move(done));
 }
 
-// What the other side has is read here for its digest only.
-void file_sender::skip(connection& c, std::uint32_t pieces, std::uint64_t digest) {
-  engine_.on_disk(
-      c.shared_from_this(), [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
-      [self = shared_from_this(), &c, pieces, digest](bool there) {
-        if (!there) return self->skip(c, pieces, digest);
-        const auto& file = *self->file_;
-        if (file.place() != pieces * std::uint64_t{frame_payload_max} || file.digest() != digest)
-          self->file_->restart();  // of another file
-        self->read_next(c);
-      });
-}
-
-void file_sender::read_next(connection& c) {
-  engine_.on_disk(
-      c.shared_from_this(), [file = file_] { return file->read(); },
-      [self = shared_from_this(), &c](std::string piece) {
-        if (piece.empty()) return c.send({frame_kind::file_end, pieces_in(self->file_->place()), fixed64(self->file_->digest())});
-        self->send_at(c.shared_from_this(), std::move(piece));
-      });
-}
-
-void file_sender::send_at(std::shared_ptr<connection> c, std::string piece) {
-  pace_.expires_at(engine_.reserve(piece.size()));
-  pace_.async_wait([self = shared_from_this(), c = std::move(c), piece = std::move(piece)](const error_code&) {
-    if (c->closed()) return;
-    self->writes_piece_ = true;
-    c->send({frame_kind::file_piece, pieces_in(self->file_->place() - piece.size()), piece});
-  });
-}
-
-void file_sender::on_written(connection& c) {
-  if (std::exchange(writes_piece_, false)) read_next(c);
-}
-
-void file_receiver::on_frame(connection& c, const frame& f) {
-  if (f.kind == frame_kind::ping) return;  // on_tick() speaks
-  if (f.kind == frame_kind::file_offer && !file_) return take_offer(c, f);
-  if (!file_ || (f.kind != frame_kind::file_piece && f.kind != frame_kind::file_end)) refuse_frame(f);
-  if (f.number == 0) file_->restart();  // what was there is of another file
-  if (f.number != pieces_in(file_->place())) refuse_frame(f);
-  if (f.kind == frame_kind::file_piece) return take_piece(c, f);
-  finish(c, wire::reader(f.payload).fixed64());
-}
-
-void file_receiver::take_offer(connection& c, const frame& f) {
-  wire::reader in(f.payload);
-  bytes_ = in.fixed64();
-  check_name(in.rest());
-  path_ = engine_.owner.directory / in.rest();
-  // Whoever was sending it has begun anew, or somebody else does it now. What the old connection wrote is behind us on the disk's thread.
-  std::erase_if(engine_.arriving, [](const auto& one) { return one.second.expired(); });
-  if (const auto old = std::exchange(engine_.arriving[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent anew");
-  c.stop_reading();
-  engine_.on_disk(
-      c.shared_from_this(), [path = path_, bytes = bytes_] { return open_part(path, bytes); },
-      [self = shared_from_this(), &c](std::shared_ptr<file_pieces> part) {
-        self->file_ = std::move(part);
-        self->look_back(c, static_cast<std::uint32_t>(self->file_->bytes() / frame_payload_max));  // whole ones
-      });
-}
-
-void file_receiver::look_back(connection& c, std::uint32_t pieces) {
-  engine_.on_disk(
-      c.shared_from_this(), [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
-      [self = shared_from_this(), &c, pieces](bool there) {
-        if (!there) return self->look_back(c, pieces);
-        c.send({frame_kind::file_have, pieces_in(self->file_->place()), fixed64(self->file_->digest())});
-        c.read_on();
-      });
-}
-
-void file_receiver::take_piece(connection& c, const frame& f) {
-  if (f.payload.size() > bytes_ - file_->place()) refuse_frame(f);
-  c.stop_reading();
-  engine_.on_disk(
-      c.shared_from_this(), [file = file_, piece = std::string(f.payload)] { return file->write(piece), true; },
-      [&c](bool) { c.read_on(); });
-}
-
-void file_receiver::finish(connection& c, std::uint64_t digest) {
-  c.stop_reading();
-  engine_.on_disk(
-      c.shared_from_this(), [file = file_, path = path_, bytes = bytes_, digest] { return put_in_place(*file, path, bytes, digest), true; },
-      [self = shared_from_this(), &c](bool) {
-        c.send({frame_kind::file_arrived, 0, {}});
-        c.read_on();
-        self->engine_.events.file(self->node_, self->path_);
-      });
-}
-
-void file_receiver::on_closed(const std::string& why) {
-  telemetry::log(telemetry::level::info, "the connection for a file has ended",
-                 {{"node", node_}, {"file", path_.filename()}, {"why", why}});
-}
-
-file_pieces::file_pieces(const std::filesystem::path& path, int flags)
-    : path_(path), file_(::open(path.c_str(), flags | O_CLOEXEC, storage::private_file_mode)) {
-  if (file_ < 0) refuse("open");
-}
-
-file_pieces::~file_pieces() { ::close(file_); }
-
-void file_pieces::refuse(const char* doing) const {
-  const int why = errno;
-  throw storage::storage_error(why == ENOSPC || why == EDQUOT ? storage::storage_errc::full : storage::storage_errc::io,
-                               std::string("Cannot ") + doing + " " + path_.string() + ": " + std::strerror(why));
-}
-
-std::uint64_t file_pieces::bytes() const {
-  struct stat s {};
-  if (::fstat(file_, &s) != 0) refuse("look at");
-  return static_cast<std::uint64_t>(s.st_size);
-}
-
-std::string file_pieces::read() {
-  std::string piece(frame_payload_max, '\0');
-  std::size_t filled = 0;
-  while (filled < piece.size()) {
-    const auto n = ::pread(file_, piece.data() + filled, piece.size() - filled, static_cast<off_t>(place_ + filled));
-    if (n == 0) break;
-    if (n > 0)
-      filled += static_cast<std::size_t>(n);
-    else if (errno != EINTR)
-      refuse("read");
-  }
-  piece.resize(filled);
-  pass(piece);
-  return piece;
-}
-
-bool file_pieces::read_towards(std::uint64_t place) {
-  for (int few = 0; few < 16 && place_ < place; ++few)
-    if (read().empty()) return true;
-  return place_ >= place;
-}
-
-void file_pieces::write(std::string_view piece) {
-  auto at = static_cast<off_t>(place_);
-  for (auto rest = piece; !rest.empty();) {
-    const auto n = ::pwrite(file_, rest.data(), rest.size(), at);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) refuse("write");
-    rest.remove_prefix(static_cast<std::size_t>(n));
-    at += n;
-  }
-  pass(piece);
-}
-
-void file_pieces::pass(std::string_view piece) noexcept {
-  if (piece.empty()) return;
-  digest_ = XXH3_64bits_withSeed(piece.data(), piece.size(), digest_);
-  place_ += piece.size();
-}
-
-void file_pieces::finish() {
-  if (::ftruncate(file_, static_cast<off_t>(place_)) != 0 || ::fsync(file_) != 0) refuse("sync");
+std::shared_ptr<connection_user> make_file_receiver(engine& e, std::string node) {
+  return std::make_shared<file_receiver>(e, std::move(node));
 }
 
 }  // namespace crema::cluster

@@ -2,8 +2,10 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
 namespace crema::cluster {
 
@@ -15,6 +17,9 @@ std::uint64_t check_of(const char* head, std::string_view payload) noexcept {
   const auto of_head = XXH3_64bits(head, frame_head_bytes - check_bytes);
   return XXH3_64bits_withSeed(payload.data(), payload.size(), of_head);
 }
+
+// Of the queue's room: an empty message takes some as well.
+std::size_t room_of(const std::string& message) noexcept { return message.size() + frame_head_bytes; }
 
 }  // namespace
 
@@ -58,42 +63,51 @@ std::optional<frame> frame_reader::next() {
   return frame{static_cast<frame_kind>(kind), number, payload};
 }
 
-std::string encode_hello(const hello& h) {
-  std::string out;
-  wire::put_varint(out, h.version);
-  for (const auto* text : {&h.cluster, &h.system, &h.node, &h.to}) wire::put_bytes(out, *text);
-  wire::put_varint(out, static_cast<std::uint64_t>(h.purpose));
-  wire::put_varint(out, h.silence_ms_max);
-  wire::put_fixed64(out, h.cluster_id);
-  return out;
+bool message_queue::push(std::uint32_t channel, std::string message) {
+  if (room_of(message) > unsent_bytes_max - bytes_) return false;
+  bytes_ += room_of(message);
+  auto& waiting = lines_[channel];
+  if (waiting.messages.empty()) turns_.push_back(channel);
+  waiting.messages.push_back(std::move(message));
+  return true;
 }
 
-hello decode_hello(std::string_view payload) {
-  wire::reader in(payload);
-  hello h;
-  h.version = static_cast<std::uint32_t>(in.varint());
-  for (auto* text : {&h.cluster, &h.system, &h.node, &h.to}) *text = in.bytes();
-  const auto purpose = in.varint();
-  if (h.version == 0 || purpose > static_cast<std::uint64_t>(link_purpose::file)) throw decode_error("the greeting is not understood");
-  h.purpose = static_cast<link_purpose>(purpose);
-  h.silence_ms_max = static_cast<std::uint32_t>(in.varint());
-  h.cluster_id = in.fixed64();
-  return h;  // what a later version adds comes behind
+std::string message_queue::take() {
+  std::string frames;
+  while (!turns_.empty() && frames.size() < frame_payload_max) {
+    const auto channel = turns_.front();
+    turns_.pop_front();
+    auto& [messages, taken] = lines_[channel];
+    const auto payload = std::string_view(messages.front()).substr(taken, frame_payload_max);
+    taken += payload.size();
+    const bool ends = taken == messages.front().size();
+    put_frame(frames, {ends ? frame_kind::message_end : frame_kind::message_part, channel, payload});
+    if (ends) {
+      bytes_ -= room_of(messages.front());
+      taken = 0;
+      messages.pop_front();
+    }
+    if (messages.empty())
+      lines_.erase(channel);
+    else
+      turns_.push_back(channel);
+  }
+  return frames;
 }
 
-std::string encode_welcome(const welcome& w) {
-  std::string out;
-  wire::put_bytes(out, w.node);
-  wire::put_fixed64(out, w.cluster_id);
-  return out;
-}
-
-welcome decode_welcome(std::string_view payload) {
-  wire::reader in(payload);
-  welcome w;
-  w.node = in.bytes();
-  w.cluster_id = in.fixed64();
-  return w;
+std::optional<std::string> message_joiner::add(const frame& f) {
+  const bool ends = f.kind == frame_kind::message_end;
+  const auto begun = begun_.find(f.number);
+  if (ends && begun == begun_.end()) return std::string(f.payload);
+  // Parts are full, so that few bytes cannot make many entries here.
+  if (!ends && f.payload.size() != frame_payload_max) throw decode_error("a part of a message is too short");
+  if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("more messages are begun than a node may have under way");
+  bytes_ += f.payload.size();
+  if (!ends) return begun_[f.number].append(f.payload), std::nullopt;
+  auto message = std::move(begun->second.append(f.payload));
+  begun_.erase(begun);
+  bytes_ -= message.size();
+  return message;
 }
 
 }  // namespace crema::cluster

@@ -1,16 +1,18 @@
-// What goes over a link: frames, one behind the other, and the greeting that each connection begins with. Format: docs/formats/links.md.
+// What goes over a link: frames, the greeting that each connection begins with, and messages as frames. Format: docs/formats/links.md.
 //
 // The bytes come from a peer, and before its greeting from anybody. A frame's length is bounded, no memory is taken because of a length
 // that was read, and what is no frame is a decode_error, after which the connection is closed.
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/codec.hpp"
+#include "cluster/byte_layout.hpp"
 
 namespace crema::cluster {
 
@@ -19,8 +21,8 @@ inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 1
 
 /// What a frame's number and payload are. FROZEN
 enum class frame_kind : std::uint32_t {
-  hello = 1,    ///< encode_hello; the first frame of who dials
-  welcome = 2,  ///< number: the version that is spoken from here on; encode_welcome; the first frame of who is dialled
+  hello = 1,    ///< payload: a hello; the first frame of the node that dials
+  welcome = 2,  ///< number: the version that is spoken from here on; payload: a welcome; the first frame of the other node
   refused = 3,  ///< payload: why, in words; the last frame
   ping = 4,     ///< number: comes back with the pong
   pong = 5,
@@ -61,7 +63,7 @@ class frame_reader {
   std::size_t begin_ = 0, end_ = 0;  // what was read and not taken yet
 };
 
-enum class link_purpose : std::uint8_t { messages, file };  // FROZEN
+enum class link_purpose : std::uint64_t { messages, file };  // FROZEN
 
 struct hello {
   std::uint32_t version = link_version;
@@ -71,18 +73,56 @@ struct hello {
   std::uint32_t silence_ms_max = 0;  ///< it is heard of at least so often
   std::uint64_t cluster_id = 0;      ///< of who dials; 0: it has none yet
 };
-
-std::string encode_hello(const hello& h);
-/// Throws decode_error.
-hello decode_hello(std::string_view payload);
+void layout(auto& io, is<hello> auto& h) {
+  io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
+  io.require(h.version != 0 && h.purpose <= link_purpose::file, "the greeting is not understood");
+  io(h.silence_ms_max);
+  io.fixed64(h.cluster_id);
+}
 
 /// Who was dialled.
 struct welcome {
   std::string node;
   std::uint64_t cluster_id = 0;
 };
-std::string encode_welcome(const welcome& w);
-/// Throws decode_error.
-welcome decode_welcome(std::string_view payload);
+void layout(auto& io, is<welcome> auto& w) {
+  io(w.node);
+  io.fixed64(w.cluster_id);
+}
+
+/// Of messages to one node that are not written yet, and so also of those that it has parts of. FROZEN: a node that takes less would
+/// close the links of others.
+inline constexpr std::size_t unsent_bytes_max = 64U << 20U;
+
+/// What waits to be written to one node. A message goes in its channel's order. Channels take turns, a frame at a time: a long message, or
+/// a burst of one channel, delays what another channel sends by a frame and not by all of itself.
+class message_queue {
+ public:
+  /// False: it does not fit.
+  [[nodiscard]] bool push(std::uint32_t channel, std::string message);
+  /// The next frames, some 64 KiB of them. Empty: nothing waits.
+  std::string take();
+
+ private:
+  struct line {
+    std::deque<std::string> messages;  // at least one
+    std::size_t taken = 0;             // bytes of the first one
+  };
+
+  std::size_t bytes_ = 0;
+  std::map<std::uint32_t, line> lines_;  // by channel
+  std::deque<std::uint32_t> turns_;      // each channel of lines_ once
+};
+
+/// Makes messages of their frames again.
+class message_joiner {
+ public:
+  /// The message, where the frame was the last of it. Throws decode_error.
+  std::optional<std::string> add(const frame& f);
+
+ private:
+  std::size_t bytes_ = 0;
+  std::map<std::uint32_t, std::string> begun_;  // by channel
+};
 
 }  // namespace crema::cluster

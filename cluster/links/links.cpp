@@ -1,40 +1,442 @@
+// The links of a node: a peer for each node that it dials, a listener for the nodes that dial it, and the thread that runs both.
 #include "cluster/links/links.hpp"
 
-#include <fcntl.h>
+#include <openssl/ssl.h>
 
+#include <algorithm>
+#include <deque>
 #include <map>
 #include <mutex>
+#include <optional>
+#include <random>
 #include <sstream>
+#include <stdexcept>
+#include <string_view>
 #include <thread>
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "cluster/links/certificates.hpp"
-#include "cluster/links/engine.hpp"
+#include "base/tls/certificates.hpp"
+#include "cluster/links/connection.hpp"
 #include "cluster/links/file_transfer.hpp"
-#include "cluster/links/listener.hpp"
-#include "cluster/links/peer.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
 
-struct links::parts {
-  parts(const link_settings& s, const link_owner& owner, link_events events)
-      : shared{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr}, door(shared) {
-    door.accept();
-    thread = std::thread([this] { run(); });
-  }
-  ~parts() {
-    shared.io.stop();
-    thread.join();
-    shared.disk.stop();
-    shared.disk.join();
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr steady::duration wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
+constexpr std::size_t strangers_max = 64;
+constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
+
+// For mutually authenticated TLS 1.3: what this node shows, and whose certificates it believes. Throws std::invalid_argument, which names
+// the setting.
+std::shared_ptr<net::ssl::context> load_certificates(const link_settings& s) {
+  auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
+  SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
+  SSL_CTX_set_num_tickets(context->native_handle(), 0);  // a resumed session would not be asked for its certificate
+  tls::require_certificates_of(
+      *context, {"cluster.authorityFile", s.authority_file, "It is that of the cluster. cluster.tls=false does without, in plain text."});
+  tls::show(*context, {"cluster.certificateFile", s.certificate_file}, {"cluster.keyFile", s.key_file});
+  return context;
+}
+
+// The link to one other node, as this one sees it: a connection that is dialled again whenever it ends, and the messages that wait for it.
+class peer : public connection_user, public std::enable_shared_from_this<peer> {
+ public:
+  peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), wait_(wait_min), next_delayed_(e.io) {
+    state_.node = node_;
   }
 
+  // Any thread.
+  void set_address(const std::string& address) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (std::exchange(state_.address, address) == address) return;
+    }
+    net::post(engine_.io, [self = shared_from_this()] {
+      if (const auto c = self->connection_.lock())
+        c->close("its address has changed");
+      else
+        self->dial();
+    });
+  }
+
+  std::string address() const {
+    const std::lock_guard lock(mutex_);
+    return state_.address;
+  }
+
+  bool send(std::uint32_t channel, std::string message) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (fault_.lost > 0 && std::uniform_real_distribution<>()(chance_) < fault_.lost) return true;
+      if (fault_.delay_max.count() > 0 || !delayed_.empty()) {
+        std::uniform_int_distribution<std::int64_t> delay(fault_.delay_min.count(), fault_.delay_max.count());
+        const auto due = steady::now() + std::chrono::milliseconds(delay(chance_));
+        delayed_.push_back({delayed_.empty() ? due : std::max(due, delayed_.back().due), channel, std::move(message)});
+        if (delayed_.size() == 1) net::post(engine_.io, [self = shared_from_this()] { self->send_delayed(); });
+        return true;
+      }
+      if (!state_.up || !queue_.push(channel, std::move(message))) return ++state_.messages_dropped, false;
+      if (std::exchange(writes_, true)) return true;
+    }
+    net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });
+    return true;
+  }
+
+  link_state state() const {
+    const std::lock_guard lock(mutex_);
+    auto s = state_;
+    s.since = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now() - changed_at_);
+    return s;
+  }
+
+  void strike(const link_fault& fault) {
+    {
+      const std::lock_guard lock(mutex_);
+      fault_ = fault;
+    }
+    if (!fault.cut) return;
+    net::post(engine_.io, [self = shared_from_this()] {
+      if (const auto c = self->connection_.lock()) c->close(std::string(cut_on_purpose));
+    });
+  }
+
+  bool is_cut() const {
+    const std::lock_guard lock(mutex_);
+    return fault_.cut;
+  }
+
+  // The links' thread.
+  void stop() {
+    stopped_ = true;
+    redial_.cancel();
+    next_delayed_.cancel();
+    if (const auto c = connection_.lock()) c->close("it is no peer any more");
+  }
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::welcome) return come_up(c, decode<welcome>(f.payload));
+    if (f.kind != frame_kind::pong) refuse_frame(f);
+    if (f.number != ping_) return;
+    const std::lock_guard lock(mutex_);
+    state_.round_trip = std::chrono::duration_cast<std::chrono::microseconds>(steady::now() - pinged_at_);
+  }
+
+  void on_written(connection&) override { write_next(); }
+
+  void on_tick(connection& c) override {
+    pinged_at_ = steady::now();
+    c.send({frame_kind::ping, ++ping_, {}});
+  }
+
+  void on_closed(const std::string& why) override {
+    connection_.reset();
+    bool was_up = false, is_news = false;
+    {
+      const std::lock_guard lock(mutex_);
+      was_up = std::exchange(state_.up, false);
+      if (was_up) changed_at_ = steady::now();
+      is_news = std::exchange(state_.last_error, why) != why || was_up;
+      queue_ = {};
+      writes_ = false;
+    }
+    if (stopped_) return;
+    if (is_news)
+      telemetry::log(telemetry::level::warn, was_up ? "a link is down" : "a node cannot be reached", {{"node", node_}, {"why", why}});
+    dial_later();
+    if (was_up) engine_.events.unreachable(node_);
+  }
+
+ private:
+  void dial() {
+    redial_.cancel();
+    if (is_cut()) return dial_later();
+    if (!stopped_ && connection_.expired()) connection_ = engine_.dial(address(), node_, link_purpose::messages, shared_from_this());
+  }
+
+  void come_up(connection& c, const welcome& w) {
+    if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
+    wait_ = wait_min;
+    {
+      const std::lock_guard lock(mutex_);
+      state_.answers_as = w.node;
+      state_.cluster_id = w.cluster_id;
+      state_.up = true;
+      changed_at_ = steady::now();
+    }
+    telemetry::log(telemetry::level::info, "a link is up", {{"node", node_}});
+    on_tick(c);
+  }
+
+  void dial_later() {
+    // Nodes that have lost the same one do not come back in step: the clock's last digits are chance enough.
+    redial_.expires_after(wait_ / 2 + steady::now().time_since_epoch() % (wait_ / 2));
+    redial_.async_wait([self = shared_from_this()](const error_code& e) {
+      if (!e) self->dial();
+    });
+    wait_ = std::min(2 * wait_, wait_max);
+  }
+
+  void write_next() {
+    const auto c = connection_.lock();
+    if (!c || c->writing()) return;  // on_written() calls again
+    std::string frames;
+    {
+      const std::lock_guard lock(mutex_);
+      frames = queue_.take();
+      writes_ = !frames.empty();
+      state_.bytes_sent += frames.size();
+    }
+    if (!frames.empty()) c->send(frames);
+  }
+
+  void send_delayed() {
+    std::optional<steady::time_point> next;
+    {
+      const std::lock_guard lock(mutex_);
+      for (; !delayed_.empty() && delayed_.front().due <= steady::now(); delayed_.pop_front())
+        if (!state_.up || !queue_.push(delayed_.front().channel, std::move(delayed_.front().message))) ++state_.messages_dropped;
+      if (!delayed_.empty()) next = delayed_.front().due;
+    }
+    write_next();
+    if (!next || stopped_) return;
+    next_delayed_.expires_at(*next);
+    next_delayed_.async_wait([self = shared_from_this()](const error_code& e) {
+      if (!e) self->send_delayed();
+    });
+  }
+
+  engine& engine_;
+  const std::string node_;
+  std::weak_ptr<connection> connection_;  // none: it waits to dial again
+  net::steady_timer redial_;
+  steady::duration wait_;
+  bool stopped_ = false;
+  std::uint32_t ping_ = 0;  // the latest
+  steady::time_point pinged_at_;
+
+  mutable std::mutex mutex_;  // what follows
+  link_state state_;
+  steady::time_point changed_at_ = steady::now();
+  message_queue queue_;
+  bool writes_ = false;  // write_next() will be called
+
+  // Of an injected fault
+  struct delayed {
+    steady::time_point due;
+    std::uint32_t channel = 0;
+    std::string message;
+  };
+  link_fault fault_;
+  std::minstd_rand chance_;
+  std::deque<delayed> delayed_;
+  net::steady_timer next_delayed_;  // of the links' thread
+};
+
+class message_receiver : public connection_user {
+ public:
+  message_receiver(engine& e, std::string node) : engine_(e), node_(std::move(node)) {}
+
+  void on_frame(connection& c, const frame& f) override {
+    if (f.kind == frame_kind::ping) return c.send({frame_kind::pong, f.number, {}});
+    if (f.kind != frame_kind::message_part && f.kind != frame_kind::message_end) refuse_frame(f);
+    if (auto message = messages_.add(f)) engine_.events.message(node_, f.number, std::move(*message));
+  }
+  void on_closed(const std::string& why) override {
+    telemetry::log(telemetry::level::info, "a node's connection has ended", {{"node", node_}, {"why", why}});
+  }
+
+ private:
+  engine& engine_;
+  const std::string node_;
+  message_joiner messages_;
+};
+
+// Empty: it belongs here.
+std::string objection_to(const hello& h, const engine& e) {
+  const auto& owner = e.owner;
+  if (h.cluster != owner.cluster) return "this is cluster " + owner.cluster + ", not " + h.cluster;
+  if (h.system != owner.system) return "this is system " + owner.system + ", not " + h.system;
+  if (!h.to.empty() && h.to != owner.node) return "this is node " + owner.node + ", not " + h.to;
+  if (!e.is_of_cluster(h.cluster_id)) return std::string(another_cluster);
+  return {};
+}
+
+tcp::acceptor listen(engine& e) {
+  const auto& s = e.settings;
+  const auto at = numeric_endpoint(s.listen);
+  if (!at) throw std::invalid_argument("cluster.listen is " + s.listen + ": it has to be a numeric address and a port, as 10.0.0.1:7000");
+  if (at->address().is_unspecified() && s.advertise.empty())
+    throw std::invalid_argument("cluster.advertise is not set: cluster.listen is " + s.listen + ", where no other node can reach this one");
+  try {
+    return {e.io, *at};
+  } catch (const boost::system::system_error& error) {
+    throw std::runtime_error("cluster.listen: cannot listen on " + s.listen + ": " + error.code().message());
+  }
+}
+
+// Lets other nodes in. What connects is a stranger until its greeting shows that it belongs here, has little time for that, and takes the
+// place of another stranger where there are many.
+class listener {
+ public:
+  /// Throws std::invalid_argument for an address that cannot be, std::runtime_error where it cannot listen.
+  explicit listener(engine& e) : engine_(e), acceptor_(listen(e)), pause_(e.io) {}
+
+  void accept() {
+    acceptor_.async_accept([this](const error_code& e, tcp::socket socket) {
+      if (e == net::error::operation_aborted) return;
+      if (!e) {
+        accept();
+        return let_in(std::move(socket));
+      }
+      // Out of descriptors, most likely: new connections wait in the queue.
+      pause_.expires_after(100ms);
+      pause_.async_wait([this](const error_code& ended) {
+        if (!ended) accept();
+      });
+    });
+  }
+
+  tcp::endpoint endpoint() const { return acceptor_.local_endpoint(); }
+
+  // Any thread.
+  refusals refused() const {
+    const std::lock_guard lock(mutex_);
+    return refusals_;
+  }
+
+ private:
+  class stranger : public connection_user {
+   public:
+    stranger(listener& l, std::string from) : listener_(l), from_(std::move(from)) {}
+
+    void on_frame(connection& c, const frame& f) override {
+      if (f.kind != frame_kind::hello) refuse_frame(f);
+      const auto h = decode<hello>(f.payload);
+      auto& e = listener_.engine_;
+      if (const auto objection = objection_to(h, e); !objection.empty()) return c.refuse(objection);
+      if (!c.proves(h.node)) return c.refuse("the certificate is not that of node " + h.node);
+      auto user = h.purpose == link_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
+      c.hand_to(std::move(user), std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(h.silence_ms_max), 10ms, 60s));
+      c.send({frame_kind::welcome, std::min(h.version, link_version), encode(welcome{e.owner.node, e.cluster_id})});
+    }
+    void on_closed(const std::string& why) override { listener_.note_refusal(from_, why); }
+
+    std::weak_ptr<connection> on;
+
+   private:
+    listener& listener_;
+    const std::string from_;
+  };
+
+  void let_in(tcp::socket socket) {
+    std::erase_if(strangers_, [](const auto& s) { return s.expired(); });
+    if (strangers_.size() >= strangers_max)
+      if (const auto longest = strangers_.front().lock())
+        if (const auto c = longest->on.lock()) c->close("others want to come in, and it has not greeted yet");
+    error_code gone;
+    const auto from = socket.remote_endpoint(gone);
+    const auto user = std::make_shared<stranger>(*this, from.address().to_string());
+    const auto c = std::make_shared<connection>(std::move(socket), engine_.certificates, engine_.settings.silence_max, user);
+    user->on = c;
+    strangers_.push_back(user);
+    c->accept();
+  }
+
+  void note_refusal(const std::string& from, const std::string& why) {
+    std::uint64_t count = 0;
+    {
+      const std::lock_guard lock(mutex_);
+      refusals_.last = from + ": " + why;
+      count = ++refusals_.count;
+    }
+    if (count > 1 && steady::now() - logged_at_ < 10s) return;  // anything that reaches the port could fill the log
+    logged_at_ = steady::now();
+    telemetry::log(telemetry::level::warn, "a connection to the cluster's port was refused",
+                   {{"from", from}, {"why", why}, {"refused_so_far", std::to_string(count)}});
+  }
+
+  engine& engine_;
+  tcp::acceptor acceptor_;
+  net::steady_timer pause_;
+  std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
+  steady::time_point logged_at_;
+
+  mutable std::mutex mutex_;
+  refusals refusals_;
+};
+
+class tcp_links final : public link_port {
+ public:
+  tcp_links(const link_settings& s, const link_owner& owner, link_events events)
+      : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr}, listener_(engine_) {
+    listener_.accept();
+    thread_ = std::thread([this] { run(); });
+  }
+  ~tcp_links() override {
+    engine_.io.stop();
+    thread_.join();
+    engine_.disk.stop();
+    engine_.disk.join();
+  }
+
+  std::string address() const override {
+    if (!engine_.settings.advertise.empty()) return engine_.settings.advertise;
+    return (std::ostringstream() << listener_.endpoint()).str();
+  }
+  void set_cluster(std::uint64_t id) override { engine_.cluster_id = id; }
+  refusals refused() const override { return listener_.refused(); }
+
+  void set_peer(const std::string& node, const std::string& address) override {
+    const std::lock_guard lock(mutex_);
+    auto& p = peers_[node];
+    if (!p) p = std::make_shared<peer>(engine_, node);
+    p->set_address(address);
+  }
+
+  void remove_peer(const std::string& node) override {
+    const std::lock_guard lock(mutex_);
+    if (auto removed = peers_.extract(node)) net::post(engine_.io, [p = std::move(removed.mapped())] { p->stop(); });
+  }
+
+  void strike(const std::string& node, const link_fault& fault) override {
+    if (const auto p = find(node)) p->strike(fault);
+  }
+
+  bool send(const std::string& node, std::uint32_t channel, std::string message) override {
+    const auto p = find(node);
+    return p && p->send(channel, std::move(message));
+  }
+
+  void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
+                 std::function<void(const std::string& error)> done) override try {
+    net::post(engine_.io, [this, sender = make_file_sender(engine_, file, name, done), p = find(node), node, done] {
+      if (!p) return done("there is no node " + node);
+      if (p->is_cut()) return done(std::string(cut_on_purpose));
+      engine_.dial(p->address(), node, link_purpose::file, sender);
+    });
+  } catch (const storage::storage_error& e) { done(e.what()); }
+
+  void reload_certificates() override {
+    if (engine_.settings.tls) net::post(engine_.io, [this, read = load_certificates(engine_.settings)] { engine_.certificates = read; });
+  }
+
+  std::vector<link_state> state() const override {
+    std::vector<link_state> all;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [node, p] : peers_) all.push_back(p->state());
+    return all;
+  }
+
+ private:
   void run() {
     while (true) {
       try {
-        shared.io.run();
+        engine_.io.run();
         return;
       } catch (const std::exception& e) {  // of an event, which is a bug; its connection hears nothing any more, and ends
         telemetry::log(telemetry::level::error, "an event of a link failed", {{"what", e.what()}});
@@ -42,79 +444,23 @@ struct links::parts {
     }
   }
 
-  std::shared_ptr<peer> find(const std::string& node) {
-    const std::lock_guard lock(mutex);
-    const auto found = peers.find(node);
-    return found == peers.end() ? nullptr : found->second;
+  std::shared_ptr<peer> find(const std::string& node) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = peers_.find(node);
+    return found == peers_.end() ? nullptr : found->second;
   }
 
-  engine shared;
-  listener door;
-  std::mutex mutex;
-  std::map<std::string, std::shared_ptr<peer>> peers;  // by node
-  std::thread thread;
+  engine engine_;
+  listener listener_;
+  mutable std::mutex mutex_;
+  std::map<std::string, std::shared_ptr<peer>> peers_;  // by node
+  std::thread thread_;
 };
 
-links::links(const link_settings& settings, const link_owner& owner, link_events events)
-    : parts_(std::make_unique<parts>(settings, owner, std::move(events))) {}
-links::~links() = default;
+}  // namespace
 
-std::string links::address() const {
-  if (const auto& told = parts_->shared.settings.advertise; !told.empty()) return told;
-  std::ostringstream text;
-  text << parts_->door.endpoint();
-  return text.str();
+std::unique_ptr<link_port> open_links(const link_settings& settings, const link_owner& owner, link_events events) {
+  return std::make_unique<tcp_links>(settings, owner, std::move(events));
 }
-
-void links::set_cluster(std::uint64_t id) { parts_->shared.cluster_id = id; }
-
-void links::set_peer(const std::string& node, const std::string& address) {
-  const std::lock_guard lock(parts_->mutex);
-  auto& p = parts_->peers[node];
-  if (!p) p = std::make_shared<peer>(parts_->shared, node);
-  p->set_address(address);
-}
-
-void links::remove_peer(const std::string& node) {
-  const std::lock_guard lock(parts_->mutex);
-  if (auto removed = parts_->peers.extract(node)) net::post(parts_->shared.io, [p = std::move(removed.mapped())] { p->stop(); });
-}
-
-void links::strike(const std::string& node, const link_fault& fault) {
-  if (const auto p = parts_->find(node)) p->strike(fault);
-}
-
-bool links::send(const std::string& node, std::uint32_t channel, std::string message) {
-  const auto p = parts_->find(node);
-  return p && p->send(channel, std::move(message));
-}
-
-void links::send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
-                      std::function<void(const std::string& error)> done) {
-  std::shared_ptr<file_pieces> pieces;
-  try {
-    pieces = std::make_shared<file_pieces>(file, O_RDONLY);
-  } catch (const storage::storage_error& e) { return done(e.what()); }
-  net::post(parts_->shared.io, [e = &parts_->shared, p = parts_->find(node), node, pieces, name, done = std::move(done)] {
-    if (!p) return done("there is no node " + node);
-    if (p->is_cut()) return done(std::string(cut_on_purpose));
-    e->dial(p->address(), node, link_purpose::file, std::make_shared<file_sender>(*e, pieces, name, done));
-  });
-}
-
-void links::reload_certificates() {
-  auto& e = parts_->shared;
-  if (!e.settings.tls) return;
-  net::post(e.io, [&e, read = load_certificates(e.settings)] { e.certificates = read; });
-}
-
-std::vector<link_state> links::state() const {
-  std::vector<link_state> all;
-  const std::lock_guard lock(parts_->mutex);
-  for (const auto& [node, p] : parts_->peers) all.push_back(p->state());
-  return all;
-}
-
-refusals links::refused() const { return parts_->door.refused(); }
 
 }  // namespace crema::cluster

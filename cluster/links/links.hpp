@@ -17,10 +17,16 @@
 #include <string>
 #include <vector>
 
-#include "cluster/links/link_fault.hpp"
 #include "cluster/links/settings.hpp"
 
 namespace crema::cluster {
+
+/// An injected fault of a link, in one direction.
+struct link_fault {
+  bool cut = false;                                      ///< nothing goes, and the link is down
+  double lost = 0;                                       ///< share of the messages that never arrive
+  std::chrono::milliseconds delay_min{0}, delay_max{0};  ///< of each message; none overtakes another
+};
 
 /// Who this node is.
 struct link_owner {
@@ -48,66 +54,46 @@ struct link_state {
   std::uint64_t cluster_id = 0;  ///< as it said then; 0: it had none
 };
 
-/// Who dialled this node and was not let in.
+/// Connections to this node that were refused.
 struct refusals {
   std::uint64_t count = 0;
   std::string last;
 };
 
-/// What a shard needs of them.
+/// All links of a node (open_links), or one shard's share of them (shared_links.hpp).
 class link_port {
  public:
-  virtual ~link_port() = default;
-  virtual std::string address() const = 0;
-  virtual void set_cluster(std::uint64_t id) = 0;
-  virtual void set_peer(const std::string& node, const std::string& address) = 0;
-  virtual void remove_peer(const std::string& node) = 0;
-  virtual void strike(const std::string& node, const link_fault& fault) = 0;
-  [[nodiscard]] virtual bool send(const std::string& node, std::uint32_t channel, std::string message) = 0;
-  virtual void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
-                         std::function<void(const std::string& error)> done) = 0;
-  virtual void reload_certificates() = 0;
-  virtual std::vector<link_state> state() const = 0;
-};
-
-class links final : public link_port {
- public:
-  /// Listens from now on. Throws std::invalid_argument for settings that cannot be, std::runtime_error where it cannot listen.
-  links(const link_settings& settings, const link_owner& owner, link_events events);
   /// What was not sent is lost. No event comes afterwards.
-  ~links() override;
-  links(const links&) = delete;
-  links& operator=(const links&) = delete;
+  virtual ~link_port() = default;
 
   /// Where other nodes reach this one.
-  std::string address() const override;
+  virtual std::string address() const = 0;
   /// Which cluster this node is in, once it is in one. Nodes of another one are refused from then on, whatever its name.
-  void set_cluster(std::uint64_t id) override;
+  virtual void set_cluster(std::uint64_t id) = 0;
   /// Keeps a link to the node at this address from now on: "n2.example:7000". Called again, at the new address.
-  void set_peer(const std::string& node, const std::string& address) override;
-  void remove_peer(const std::string& node) override;
+  virtual void set_peer(const std::string& node, const std::string& address) = 0;
+  virtual void remove_peer(const std::string& node) = 0;
 
   /// From now on, until it is called with {}.
-  void strike(const std::string& node, const link_fault& fault) override;
+  virtual void strike(const std::string& node, const link_fault& fault) = 0;
 
-  /// False: it was dropped, since the link is down or has more waiting than messages.hpp allows.
-  [[nodiscard]] bool send(const std::string& node, std::uint32_t channel, std::string message) override;
+  /// False: it was dropped, since the link is down or has more waiting than frame.hpp allows.
+  [[nodiscard]] virtual bool send(const std::string& node, std::uint32_t channel, std::string message) = 0;
 
   /// Sends the file, whose bytes may not change meanwhile; its name may, as it is opened here. `done` gets nothing where it has arrived, or
   /// why it has not; then try again: it goes on behind what has arrived. `name`: letters, digits, '-', '_' and '.'; the same for what takes
   /// the place of this file later.
-  void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
-                 std::function<void(const std::string& error)> done) override;
+  virtual void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
+                         std::function<void(const std::string& error)> done) = 0;
 
   /// Reads the certificates again: for connections that begin from now on. Throws std::invalid_argument, and the old ones stay.
-  void reload_certificates() override;
+  virtual void reload_certificates() = 0;
 
-  std::vector<link_state> state() const override;
-  refusals refused() const;
-
- private:
-  struct parts;
-  const std::unique_ptr<parts> parts_;
+  virtual std::vector<link_state> state() const = 0;
+  virtual refusals refused() const = 0;
 };
+
+/// Listens from now on. Throws std::invalid_argument for settings that cannot be, std::runtime_error where it cannot listen.
+std::unique_ptr<link_port> open_links(const link_settings& settings, const link_owner& owner, link_events events);
 
 }  // namespace crema::cluster

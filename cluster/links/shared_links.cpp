@@ -67,9 +67,10 @@ class shared_links::port final : public link_port {
       for (auto& l : all) l.cluster_id = 0;
     return all;
   }
+  refusals refused() const override { return links().refused(); }
 
  private:
-  cluster::links& links() const noexcept { return *all_->links_; }
+  link_port& links() const noexcept { return *all_->links_; }
 
   const std::shared_ptr<shared_links> all_;
   const shard_id shard_;
@@ -94,10 +95,8 @@ shared_links::shared_links(const link_settings& settings, const link_owner& owne
   events.file = [this](const std::string& node, const std::filesystem::path& file) {
     tell(shard_in(file.filename()), [&](const link_events& e) { e.file(node, file); });
   };
-  links_ = std::make_unique<links>(settings, owner, std::move(events));
+  links_ = open_links(settings, owner, std::move(events));
 }
-
-shared_links::~shared_links() = default;
 
 std::unique_ptr<link_port> shared_links::open(shard_id shard, link_events events) {
   return std::make_unique<port>(shared_from_this(), shard, std::move(events));

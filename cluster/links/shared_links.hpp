@@ -17,9 +17,8 @@ namespace crema::cluster {
 
 class shared_links : public std::enable_shared_from_this<shared_links> {
  public:
-  /// As of links.
+  /// As of open_links().
   shared_links(const link_settings& settings, const link_owner& owner, shard_id shards);
-  ~shared_links();
 
   /// No event comes after the port has gone.
   std::unique_ptr<link_port> open(shard_id shard, link_events events);
@@ -34,7 +33,7 @@ class shared_links : public std::enable_shared_from_this<shared_links> {
   std::mutex mutex_;
   std::vector<const link_events*> events_;           // by shard; nullptr: its port is closed
   std::map<std::string, std::set<shard_id>> peers_;  // who wants a link to a node
-  std::unique_ptr<links> links_;                     // last: events come until it has gone
+  std::unique_ptr<link_port> links_;                 // last: events come until it has gone
 };
 
 }  // namespace crema::cluster

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "cluster/links/frame.hpp"
-#include "cluster/links/messages.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;
@@ -35,8 +34,8 @@ void read_as_it_is(std::string_view bytes, std::size_t step) {
 }
 
 void read_greeting(std::string_view payload) {
-  const auto text = encode_hello(decode_hello(payload));
-  fuzz::require(encode_hello(decode_hello(text)) == text, "a greeting that was understood can be written and read again");
+  const auto text = encode(decode<hello>(payload));
+  fuzz::require(encode(decode<hello>(text)) == text, "a greeting that was understood can be written and read again");
 }
 
 // Each byte makes a frame: bits for its kind and its channel, and a payload that is full, or the rest of the input.

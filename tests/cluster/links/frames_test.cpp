@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "cluster/links/frame.hpp"
-#include "cluster/links/messages.hpp"
 
 namespace crema::cluster::frames_test {
 
@@ -86,10 +85,10 @@ TEST_CASE("links: given a length beyond the limit, then it is refused before any
 
 TEST_CASE("links: given a greeting, then all of it comes back, and what a later version adds is passed over") {
   const hello h{3, "ours", "hotel", "n1", "n2", link_purpose::file, 2000};
-  const auto back = decode_hello(encode_hello(h) + "more");
+  const auto back = decode<hello>(encode(h) + "more");
   CHECK((back.version == 3 && back.cluster == "ours" && back.system == "hotel" && back.node == "n1" && back.to == "n2"));
   CHECK((back.purpose == link_purpose::file && back.silence_ms_max == 2000));
-  CHECK_THROWS_AS(decode_hello("GET / HTTP/1.1"), decode_error);
+  CHECK_THROWS_AS(decode<hello>("GET / HTTP/1.1"), decode_error);
 }
 
 TEST_CASE(
@@ -112,7 +111,7 @@ TEST_CASE("links: given a queue that is full, then no more fits until something 
   CHECK(fitted < unsent_bytes_max / frame_head_bytes);
   CHECK(all_of(queue).size() == fitted);
   CHECK(queue.push(1, std::string(1U << 20U, 'x')));
-  queue.clear();
+  queue = {};
   CHECK(queue.take().empty());
 }
 

@@ -75,7 +75,7 @@ class linked_node {
  public:
   explicit linked_node(const std::string& node, const link_settings& s = in_plain_text(), const std::string& cluster = "ours",
                        const std::string& system = "cafeteria")
-      : owner{cluster, system, node, directory_.path / "arriving"}, on(s, owner, events()) {}
+      : owner{cluster, system, node, directory_.path / "arriving"}, opened(open_links(s, owner, events())) {}
 
   /// Waits until there are so many, and takes them.
   std::vector<arrived_message> messages(std::size_t count) {
@@ -148,7 +148,8 @@ class linked_node {
 
  public:
   const link_owner owner;
-  links on;
+  const std::unique_ptr<link_port> opened;
+  link_port& on = *opened;
 };
 
 /// One end of a connection, driven by hand.
@@ -195,7 +196,7 @@ class raw_connection {
   }
   /// Greets a node of the tests, as if it were "n1".
   bool greet(const std::string& node, link_purpose purpose = link_purpose::messages, std::uint32_t silence_ms_max = 10000) {
-    send({frame_kind::hello, 0, encode_hello({link_version, "ours", "cafeteria", "n1", node, purpose, silence_ms_max})});
+    send({frame_kind::hello, 0, encode(hello{link_version, "ours", "cafeteria", "n1", node, purpose, silence_ms_max})});
     const auto answer = next();
     return answer && answer->kind == frame_kind::welcome;
   }
@@ -234,7 +235,7 @@ class raw_listener {
     auto c = std::make_unique<raw_connection>(accept());
     const auto greeting = c->next();
     REQUIRE((greeting && greeting->kind == frame_kind::hello));
-    c->send({frame_kind::welcome, version, encode_welcome({"n2", 0})});
+    c->send({frame_kind::welcome, version, encode(cluster::welcome{"n2", 0})});
     return c;
   }
 

@@ -181,7 +181,7 @@ TEST_CASE(
   CHECK(n1.fails("n2", "it speaks version 7"));
 
   raw_connection next(n1.on.address());
-  next.send({frame_kind::hello, 0, encode_hello({7, "ours", "cafeteria", "n2", "n1", link_purpose::messages, 1000})});
+  next.send({frame_kind::hello, 0, encode(hello{7, "ours", "cafeteria", "n2", "n1", link_purpose::messages, 1000})});
   const auto answer = next.next();
   REQUIRE(answer);
   CHECK((answer->kind == frame_kind::welcome && answer->number == link_version));

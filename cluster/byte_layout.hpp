@@ -1,0 +1,106 @@
+// Messages and rows as bytes. One function says how a type is laid out, and both writes and reads it:
+//
+//   void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
+//
+// io(…) goes by the type, so the types of a frozen layout are frozen too. A bool or an enum of one byte is that byte; any other number is
+// a varint; a text is bytes; a list is a varint count and its elements; anything else is its own layout().
+//
+// The bytes come from a peer or a disk: decoding throws decode_error. It leaves alone what a later version adds at the end. Pure.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include "behaviors/core/codec.hpp"
+
+namespace crema::cluster {
+
+/// Const while it is written.
+template <class T, class Of>
+concept is = std::same_as<std::remove_const_t<T>, Of>;
+
+struct encoder {
+  std::string& out;
+
+  void operator()(const auto&... parts) { (put(parts), ...); }
+  void fixed64(std::uint64_t n) { wire::put_fixed64(out, n); }
+  void fixed64(const std::vector<std::uint64_t>& list) {
+    put(list.size());
+    for (const auto n : list) fixed64(n);
+  }
+  /// Up to the end, without a length.
+  void rest(std::string_view bytes) { out.append(bytes); }
+  /// False: an earlier version wrote this, and ended here.
+  bool has_more() const { return true; }
+  /// What is read has to satisfy this.
+  void require(bool /*holds*/, const char* /*error*/) const {}
+
+  template <class T>
+  void put(const T& part) {
+    if constexpr (std::is_scalar_v<T> && sizeof(T) == 1) {
+      out.push_back(static_cast<char>(part));
+    } else if constexpr (std::is_scalar_v<T>) {
+      wire::put_varint(out, static_cast<std::uint64_t>(part));
+    } else if constexpr (std::is_convertible_v<T, std::string_view>) {
+      wire::put_bytes(out, part);
+    } else if constexpr (requires { part.size(); }) {
+      put(part.size());
+      for (const auto& element : part) put(element);
+    } else {
+      layout(*this, part);
+    }
+  }
+};
+
+struct decoder {
+  wire::reader& in;
+
+  void operator()(auto&... parts) { ((parts = read<std::remove_reference_t<decltype(parts)>>()), ...); }
+  void fixed64(std::uint64_t& n) { n = in.fixed64(); }
+  void fixed64(std::vector<std::uint64_t>& list) {
+    for (auto left = in.varint(); left > 0; --left) list.push_back(in.fixed64());
+  }
+  void rest(auto& bytes) { bytes = in.rest(); }
+  bool has_more() const { return !in.done(); }
+  void require(bool holds, const char* error) const {
+    if (!holds) throw decode_error(error);
+  }
+
+  template <class T>
+  T read() {
+    T part{};
+    if constexpr (std::is_scalar_v<T>)
+      part = static_cast<T>(sizeof(T) == 1 ? in.byte() : in.varint());
+    else if constexpr (std::is_convertible_v<T, std::string_view>)
+      part = in.bytes();
+    else if constexpr (requires { part.size(); })
+      for (auto left = in.varint(); left > 0; --left) part.insert(part.end(), read<typename T::value_type>());
+    else
+      layout(*this, part);
+    return part;
+  }
+};
+
+/// The parts, one behind the other.
+template <class... Parts>
+std::string encode(const Parts&... parts) {
+  std::string out;
+  encoder{out}(parts...);
+  return out;
+}
+
+template <class T>
+T decode(wire::reader& in) {
+  return decoder{in}.read<T>();
+}
+template <class T>
+T decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  return decode<T>(in);
+}
+
+}  // namespace crema::cluster
