@@ -1,7 +1,5 @@
 #include "cluster/consensus.hpp"
 
-#include <utility>
-
 #include "cluster/raft/crema_raft.h"
 
 namespace crema::cluster {
@@ -46,38 +44,29 @@ std::vector<message> copy(const crema_raft_messages& messages) {
 
 }  // namespace
 
-struct consensus::handle {
-  explicit handle(const crema_raft_options& options) : raft(crema_raft_open(&options)) {}
-  ~handle() { crema_raft_close(raft); }
-  handle(const handle&) = delete;
-  handle& operator=(const handle&) = delete;
+consensus::consensus(const consensus_options& o, const stored_replica& stored) : raft_(nullptr, crema_raft_close) {
+  const auto entries = view(stored.entries);
+  const crema_raft_ballot last{stored.last_ballot.term, stored.last_ballot.vote, stored.last_ballot.committed};
+  const crema_raft_options options{o.id,
+                                   o.seed,
+                                   o.recent_bytes_max,
+                                   o.election_ticks,
+                                   o.heartbeat_ticks,
+                                   last,
+                                   view(stored.state, {}),
+                                   {entries.data(), entries.size()}};
+  raft_.reset(crema_raft_open(&options));
+}
 
-  crema_raft* const raft;
-};
+void consensus::tick() { crema_raft_tick(raft_.get()); }
 
-consensus::consensus(const consensus_options& o, const stored_replica& stored)
-    : handle_([&] {
-        const auto entries = view(stored.entries);
-        return std::make_unique<handle>(crema_raft_options{o.id,
-                                                           o.seed,
-                                                           o.recent_bytes_max,
-                                                           o.election_ticks,
-                                                           o.heartbeat_ticks,
-                                                           {stored.last_ballot.term, stored.last_ballot.vote, stored.last_ballot.committed},
-                                                           view(stored.state, {}),
-                                                           {entries.data(), entries.size()}});
-      }()) {}
-consensus::~consensus() = default;
+void consensus::give_way(bool yes) { crema_raft_give_way(raft_.get(), static_cast<std::uint8_t>(yes)); }
 
-void consensus::tick() { crema_raft_tick(handle_->raft); }
-
-void consensus::give_way(bool yes) { crema_raft_give_way(handle_->raft, static_cast<std::uint8_t>(yes)); }
-
-heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(handle_->raft, view(message))); }
+heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(raft_.get(), view(message))); }
 
 std::optional<work> consensus::take_work() {
   crema_raft_work found;
-  if (crema_raft_take_work(handle_->raft, &found) == 0) return std::nullopt;
+  if (crema_raft_take_work(raft_.get(), &found) == 0) return std::nullopt;
   work w;
   w.number = found.number;
   if (const auto* const b = found.ballot; b != nullptr) w.cast = ballot{b->term, b->vote, b->committed};
@@ -93,38 +82,38 @@ std::optional<work> consensus::take_work() {
   return w;
 }
 
-void consensus::persisted(std::uint64_t number) { crema_raft_persisted(handle_->raft, number); }
+void consensus::persisted(std::uint64_t number) { crema_raft_persisted(raft_.get(), number); }
 
 std::optional<std::uint64_t> consensus::propose(std::string_view payload) {
-  const auto index = crema_raft_propose(handle_->raft, view(payload));
+  const auto index = crema_raft_propose(raft_.get(), view(payload));
   return index != 0 ? std::optional(index) : std::nullopt;
 }
 
 bool consensus::change_members(const std::vector<replica_id>& voters, const std::vector<replica_id>& learners) {
-  return crema_raft_change_members(handle_->raft, view(voters), view(learners)) != 0;
+  return crema_raft_change_members(raft_.get(), view(voters), view(learners)) != 0;
 }
 
-bool consensus::read_index(std::uint64_t read) { return crema_raft_read_index(handle_->raft, read) != 0; }
-void consensus::campaign() { crema_raft_campaign(handle_->raft); }
-void consensus::transfer_to(replica_id next) { crema_raft_transfer(handle_->raft, next); }
+bool consensus::read_index(std::uint64_t read) { return crema_raft_read_index(raft_.get(), read) != 0; }
+void consensus::campaign() { crema_raft_campaign(raft_.get()); }
+void consensus::transfer_to(replica_id next) { crema_raft_transfer(raft_.get(), next); }
 
 void consensus::supply(const std::vector<entry>& entries) {
   const auto all = view(entries);
-  crema_raft_supply_entries(handle_->raft, {all.data(), all.size()});
+  crema_raft_supply_entries(raft_.get(), {all.data(), all.size()});
 }
 void consensus::supply(const snapshot_offer& snapshot) {
   const auto s = view(snapshot.of, snapshot.payload);
-  crema_raft_supply_snapshot(handle_->raft, &s);
+  crema_raft_supply_snapshot(raft_.get(), &s);
 }
-void consensus::report_unreachable(replica_id to) { crema_raft_report_unreachable(handle_->raft, to); }
+void consensus::report_unreachable(replica_id to) { crema_raft_report_unreachable(raft_.get(), to); }
 void consensus::report_snapshot(replica_id to, bool arrived) {
-  crema_raft_report_snapshot(handle_->raft, to, static_cast<std::uint8_t>(arrived));
+  crema_raft_report_snapshot(raft_.get(), to, static_cast<std::uint8_t>(arrived));
 }
 
-std::uint64_t consensus::term_of(std::uint64_t index) const { return crema_raft_term_of(handle_->raft, index); }
+std::uint64_t consensus::term_of(std::uint64_t index) const { return crema_raft_term_of(raft_.get(), index); }
 
 consensus_status consensus::status() const {
-  const auto s = crema_raft_get_status(handle_->raft);
+  const auto s = crema_raft_get_status(raft_.get());
   return {s.term, s.leader, static_cast<role>(s.role), s.committed, s.last};
 }
 

@@ -15,12 +15,15 @@
 // Threads: one at a time.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+struct crema_raft;
 
 namespace crema::cluster {
 
@@ -35,6 +38,11 @@ struct members {
 
   friend bool operator==(const members&, const members&) = default;
 };
+inline bool has(const std::vector<replica_id>& some, replica_id id) { return std::find(some.begin(), some.end(), id) != some.end(); }
+/// Also one that is about to leave.
+inline bool is_member(const members& who, replica_id id) {
+  return has(who.voters, id) || has(who.learners, id) || has(who.voters_outgoing, id) || has(who.learners_next, id);
+}
 
 enum class entry_kind : std::uint8_t { data, members };  // FROZEN: in the log
 
@@ -109,8 +117,8 @@ struct consensus_options {
 /// What is on the disk when a replica starts.
 struct stored_replica {
   ballot last_ballot;
-  /// Of a new shard: index 1, term 1 and its first voters, on all of them. Entry 1 is nowhere, so whoever joins later is sent a state, and
-  /// learns the members. Of a replica that is to join: nothing.
+  /// Of a new shard: index 1, term 1 and its first voters, on all of them. Entry 1 is nowhere, so a replica that joins later is sent a
+  /// state, and learns the members. Of a replica that is to join: nothing.
   state_mark state;
   std::vector<entry> entries;  ///< behind the state
 };
@@ -124,9 +132,6 @@ enum class heard : std::uint8_t {
 class consensus {
  public:
   consensus(const consensus_options& options, const stored_replica& stored);
-  ~consensus();
-  consensus(const consensus&) = delete;
-  consensus& operator=(const consensus&) = delete;
 
   void tick();
   /// Yes: others should lead. It stands for election only where nobody else has done so for some time-outs: it may have what they lack.
@@ -145,7 +150,7 @@ class consensus {
   /// Asks, of a leader or a follower, from which index on a state may be read. A read_state answers, or nothing where a message was lost or
   /// the leader changed: then ask again, under the same number where any answer will do. False: nobody leads who can tell.
   [[nodiscard]] bool read_index(std::uint64_t read);
-  /// Stands for election now. Who is the only voter leads at once.
+  /// Stands for election now. The only voter leads at once.
   void campaign();
   /// Hands the lead over; without one, nothing happens.
   void transfer_to(replica_id next);
@@ -162,8 +167,7 @@ class consensus {
   consensus_status status() const;
 
  private:
-  struct handle;
-  const std::unique_ptr<handle> handle_;
+  std::unique_ptr<crema_raft, void (*)(crema_raft*)> raft_;
 };
 
 }  // namespace crema::cluster

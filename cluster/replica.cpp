@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "behaviors/core/codec.hpp"
+#include "cluster/byte_layout.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/logged_store.hpp"
@@ -12,6 +12,29 @@
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {
+
+// A note in the log. This layout and the next two are FROZEN.
+struct replica_note {
+  std::uint64_t state = 0;  ///< what follows in the log belongs to the state of this number
+  ballot last;
+};
+void layout(auto& io, is<replica_note> auto& note) {
+  io(note.state, note.last.term);
+  io.fixed64(note.last.vote);
+  io(note.last.committed);
+}
+
+void layout(auto& io, is<replica_row> auto& row) {
+  io(row.term);
+  for (auto* const ids : {&row.who.voters, &row.who.learners, &row.who.voters_outgoing, &row.who.learners_next}) io.fixed64(*ids);
+  io(row.who.auto_leave);
+  io.fixed64(row.cluster);
+}
+
+void layout(auto& io, is<replica_identity> auto& identity) {
+  io.fixed64(identity.id);
+  io(identity.state);
+}
 
 namespace {
 
@@ -39,34 +62,29 @@ void append_note(storage::write_ahead_log& log, const replica_note& n, std::uint
 // A replica that waits for its first state has nothing.
 bool was_never_let_in(const storage::snapshot& now) {
   const auto row = now.get(table::applied, row_key);
-  return row && decode_replica_row(*row).cluster == 0;
+  return row && decode<replica_row>(*row).cluster == 0;
 }
 
 // The shard's entries behind a state, as the log has them at last.
-class stored_entries {
- public:
-  stored_entries(std::uint64_t state_index, std::uint64_t state_number) : state_index_(state_index), state_number_(state_number) {}
+struct stored_entries {
+  const std::uint64_t state_index, state_number;
+  ballot last_ballot = {};
+  std::vector<entry> entries = {};
+  std::uint64_t last = 0;
+  bool belongs = false;  // what comes next belongs to the state
 
   void take(const log_entry& e) {
     if (e.shard != the_shard) return;
     if (e.kind == storage::entry_kind::note) {
-      const auto note = decode_replica_note(e.payload);
+      const auto note = decode<replica_note>(e.payload);
       last_ballot = note.last;
-      belongs = note.state == state_number_;
+      belongs = note.state == state_number;
     }
     if (!belongs) return;
     std::erase_if(entries, [&](const entry& old) { return old.index >= e.index; });
     last = e.kind == storage::entry_kind::note ? e.index - 1 : e.index;
-    if (e.kind != storage::entry_kind::note && e.index > state_index_) entries.push_back(entry_of(e));
+    if (e.kind != storage::entry_kind::note && e.index > state_index) entries.push_back(entry_of(e));
   }
-
-  ballot last_ballot;
-  std::vector<entry> entries;
-  std::uint64_t last = 0;
-  bool belongs = false;  // what comes next belongs to the state
-
- private:
-  const std::uint64_t state_index_, state_number_;
 };
 
 struct found_replica {
@@ -82,8 +100,8 @@ std::optional<found_replica> find_replica(const replica_parts& parts, const stor
   const auto place = storage::read_place(*now);
   const auto row = now->get(table::applied, row_key), identity = now->get(table::applied, identity_key);
   if (!place || !row || !identity) return std::nullopt;
-  const auto who = decode_replica_identity(*identity);
-  found_replica found{*place, decode_replica_row(*row), who, nullptr, {place->index, who.state}};
+  const auto who = decode<replica_identity>(*identity);
+  found_replica found{*place, decode<replica_row>(*row), who, nullptr, {place->index, who.state}};
   const auto directory = storage::log_directory_of(parts.directory);
   if (storage::id_of_log(directory) != place->log_id)
     throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
@@ -146,18 +164,7 @@ void make_only_member(replica_parts parts) {
   if (!alone.is_ready_to_lead()) throw std::logic_error("the only member of a cluster does not lead it");
 }  // closing it writes the members, and all of the log, to the state
 
-replica::replica(replica_parts parts)
-    : parts_(std::move(parts)), consensus_([this] {
-        const auto stored = open();
-        auto options = parts_.consensus;
-        options.id = identity_.id;
-        return std::make_unique<consensus>(options, stored);
-      }()) {}
-replica::~replica() {
-  for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
-}
-
-stored_replica replica::open() {
+replica::replica(replica_parts parts) : parts_(std::move(parts)) {
   auto state = parts_.open_state(parts_.directory);
   auto there = find_replica(parts_, *state);
   if (!there) throw storage_error(storage_errc::format, "There is no replica of a cluster in " + parts_.directory.string() + ".");
@@ -177,7 +184,13 @@ stored_replica replica::open() {
     for (auto& e : found.entries)
       if (e.kind == entry_kind::members) e = {e.index, e.term, entry_kind::data, {}, {}};
   }
-  return {last_ballot_, {applied_, row_.term, row_.who}, std::move(found.entries)};
+  auto options = parts_.consensus;
+  options.id = identity_.id;
+  consensus_.emplace(options, stored_replica{last_ballot_, {applied_, row_.term, row_.who}, std::move(found.entries)});
+}
+
+replica::~replica() {
+  for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
 }
 
 bool replica::is_copy_of(const fs::path& state, std::uint64_t index) const {
@@ -267,7 +280,7 @@ void replica::install(const snapshot_offer& offer) {
       const auto row = now->get(table::applied, row_key);
       if (!place || !row || place->index != offer.of.index)
         throw storage_error(storage_errc::corrupt, "The state in " + received_.string() + " is not the one that was offered.");
-      cluster = decode_replica_row(*row).cluster;
+      cluster = decode<replica_row>(*row).cluster;
     }
     const auto tx = incoming->write();
     storage::put_place(*tx, {place_.log_id, offer.of.index, false});
@@ -300,8 +313,6 @@ void replica::fetch(std::uint64_t from) {
   consensus_->supply(found);
 }
 
-fs::path replica::offered_state() const { return parts_.directory / "offered"; }
-
 bool replica::log_goes_on_from(std::uint64_t index) const {
   struct there {};
   try {
@@ -311,7 +322,7 @@ bool replica::log_goes_on_from(std::uint64_t index) const {
 
 void replica::copy_state(std::uint64_t least) {
   if (copy_) return;
-  // The last one will do, also for whoever got a part of it, while its members are the present ones and the log has what follows.
+  // The last one will do, also for a follower that got a part of it, while its members are the present ones and the log has what follows.
   const bool will_do = offered_ && offered_->index >= least && offered_->who == row_.who && log_goes_on_from(offered_->index + 1);
   if (will_do) return consensus_->supply({*offered_, {}});
   offered_.reset();
@@ -328,10 +339,10 @@ void replica::copy_state(std::uint64_t least) {
       const auto place = storage::read_place(*now);
       const auto row = now->get(table::applied, row_key);
       if (place && row) {
-        const auto as_copied = decode_replica_row(*row);
+        const auto as_copied = decode<replica_row>(*row);
         copy.made = state_mark{place->index, as_copied.term, as_copied.who};
       }
-    } catch (const storage_error&) {}  // whoever needs it asks again
+    } catch (const storage_error&) {}  // a follower that needs it asks again
     copy.over = true;
   };
   if (parts_.copy_beside)

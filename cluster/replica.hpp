@@ -5,7 +5,7 @@
 // The log has what a majority may not agree to yet; the state has only what is committed, and follows without a word of the domain: an
 // entry is a commit's write set. A replica that is so far behind that no log reaches back to it gets a copy of the state.
 //
-// Who owns it calls it: tick() in even steps, receive() for what links bring, advance() after each of these. A storage_error means that
+// Its owner calls it: tick() in even steps, receive() for what links bring, advance() after each of these. A storage_error means that
 // what is on the disk is not known: end the replica and open it again.
 //
 // Threads: one at a time.
@@ -24,10 +24,24 @@
 #include <vector>
 
 #include "cluster/consensus.hpp"
-#include "cluster/replica_format.hpp"
 #include "storage/logged/logged_store.hpp"
 
 namespace crema::cluster {
+
+// What a replica keeps about itself, beside the shard's data. FROZEN: docs/formats/log.md.
+
+/// In the state: written with the entry that changed it, so it is as old as the state.
+struct replica_row {
+  std::uint64_t term = 0;  ///< of the last entry
+  members who;
+  std::uint64_t cluster = 0;  ///< its id: random, of the node that began it; 0: none yet
+};
+
+/// In the state, and none of what replicas have in common.
+struct replica_identity {
+  replica_id id = 0;
+  std::uint64_t state = 0;  ///< counts the states that this replica has had: 1, 2, 3 …
+};
 
 struct outgoing {
   message what;
@@ -47,9 +61,9 @@ struct replica_parts {
   storage::logged_options storage;  ///< with open_copy
   /// Opens the state store in a directory, or makes it.
   std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_state;
-  bool copy_beside = true;  ///< a state for a follower is copied on a thread of its own; false: by whoever finds that it is needed
+  bool copy_beside = true;                 ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
   storage::commit_order* order = nullptr;  ///< of transactions on state()
-  bool only_member = false;                ///< whoever else was a member is none any more: make_only_member
+  bool only_member = false;                ///< all other members are out: make_only_member
   std::function<void(outgoing)> send;
   std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
   /// The entry of this index is committed, and readers of the state are about to see it.
@@ -78,7 +92,7 @@ class replica {
   replica(const replica&) = delete;
   replica& operator=(const replica&) = delete;
 
-  /// Who cannot write does not lead, if others can.
+  /// A replica that cannot write does not lead, if others can.
   void tick() {
     consensus_->give_way(!store_->has_room());
     consensus_->tick();
@@ -124,7 +138,6 @@ class replica {
     std::jthread thread;
   };
 
-  stored_replica open();
   void begin(work w);
   void send(message m);
   void note(const ballot& b, std::uint64_t next_index);
@@ -134,7 +147,7 @@ class replica {
   void copy_state(std::uint64_t least);
   bool offer_copy();
   bool log_goes_on_from(std::uint64_t index) const;
-  std::filesystem::path offered_state() const;
+  std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;
   void end_proposals();
 
@@ -150,8 +163,8 @@ class replica {
   std::vector<waiting> waiting_;                 // for the next sync
   std::filesystem::path received_;               // the copy that came with the last message that offered one
   std::unique_ptr<state_copy> copy_;
-  std::optional<state_mark> offered_;           // what is in offered_state()
-  const std::unique_ptr<consensus> consensus_;  // last: what is above is filled while it is made
+  std::optional<state_mark> offered_;   // what is in offered_state()
+  std::optional<consensus> consensus_;  // from the end of the constructor on
 };
 
 }  // namespace crema::cluster

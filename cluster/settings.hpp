@@ -1,13 +1,23 @@
-// What a node is told of its cluster.
+// What a node is told of its cluster, and of its links to other nodes.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <filesystem>
 #include <string>
 #include <vector>
 
-#include "cluster/links/settings.hpp"
-
 namespace crema::cluster {
+
+struct link_settings {
+  std::string listen = "127.0.0.1:7000";  ///< a numeric address and a port; port 0: any that is free
+  std::string advertise;                  ///< where other nodes reach this one, by name or number; empty: at `listen`
+  bool tls = true;                        ///< false: in plain text, to and from anything that reaches the port
+  /// PEM. The authority is the cluster's own: a node that has a certificate of it belongs to the cluster.
+  std::filesystem::path certificate_file, key_file, authority_file;
+  std::chrono::milliseconds silence_max{2000};  ///< a node that has not answered for this long is taken for gone
+  std::uint64_t file_bytes_per_s = 64U << 20U;  ///< of all files that are being sent, together
+};
 
 struct node_settings {
   std::string node;                           ///< its name; empty: it stands alone

@@ -7,7 +7,7 @@
 #include "actors/recent_spans.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "cluster/door/shard_messages.hpp"
+#include "cluster/door/forwarded.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/tables/format.hpp"
 
@@ -77,7 +77,7 @@ cluster::shard_reader::parts clustered_system::reader_parts_of() {
           .seed = process::random_number(),
           .node = parts_.cluster.node,
           .leader = [this] { return door_.desk()->leader().node; },
-          .send = [this](const std::string& node, std::string message) { host_.send_to_reader(node, std::move(message)); },
+          .send = [this](const std::string& node, std::string message) { host_.send(node, cluster::reader_channel, std::move(message)); },
           .sort_rows_max = parts_.runtime.sort_rows_max,
           .directory = parts_.directory / "lent"};
 }
@@ -91,7 +91,7 @@ void clustered_system::spread_lead() {
 void clustered_system::bring(const actors::message_batch& messages) {
   if (const auto here = leading()) return here->take_in(messages, parts_.on_receipt);
   const auto leader = door_.desk()->leader().node;
-  if (!leader.empty()) host_.send_shard_message(leader, cluster::encode(messages));
+  if (!leader.empty()) host_.send(leader, cluster::shard_message_channel, cluster::encode(messages));
 }
 
 void clustered_system::on_shard_message(const std::string& from, std::string_view message) {
@@ -99,7 +99,7 @@ void clustered_system::on_shard_message(const std::string& from, std::string_vie
   if (const auto* receipt = std::get_if<actors::batch_receipt>(&received)) return parts_.on_receipt(*receipt);
   if (const auto here = leading())
     here->take_in(std::get<actors::message_batch>(std::move(received)),
-                  [this, from](const actors::batch_receipt& r) { host_.send_shard_message(from, cluster::encode(r)); });
+                  [this, from](const actors::batch_receipt& r) { host_.send(from, cluster::shard_message_channel, cluster::encode(r)); });
 }
 
 cluster::running_actors clustered_system::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
@@ -130,34 +130,35 @@ cluster::node_faults::parts clustered_system::fault_parts_of() {
           .node = parts_.cluster.node,
           .enabled = parts_.runtime.faults_enabled,
           .nodes = [this] { return host_.nodes(); },
-          .send = [this](const std::string& node, std::string message) { (void)host_.send_fault(node, std::move(message)); },
+          .send = [this](const std::string& node, std::string message) { host_.send(node, cluster::fault_channel, std::move(message)); },
           .strike_link = [this](const std::string& to, const cluster::link_fault& fault) { host_.strike_link(to, fault); },
           .pause = process::pause_soon,
           .step_down = [this] { host_.step_down(); }};
 }
 
 cluster::door_parts clustered_system::door_parts_of() {
-  return {.system = *parts_.node.system,
-          .queries = queries_,
-          .time = *parts_.node.time,
-          .node = parts_.cluster.node,
-          .seed = process::random_number(),
-          .send = [this](const std::string& node, std::string message) { host_.send_to_desk(node, std::move(message)); },
-          .send_request = [this](const std::string& node, std::string message) { return host_.send_request(node, std::move(message)); },
-          .reachable = [this] { return host_.reachable(); },
-          .await_linearizable = [this](cluster::read_handler go) { host_.await_linearizable(std::move(go)); },
-          .subscribe = [this](std::function<void()> wake) { return host_.subscribe(std::move(wake)); },
-          .history = [this] { return storage::find_history(host_.state()).value_or(host_.told_history()); },
-          .cluster = [this] { return host_.status(); },
-          .change_node = [this](const std::string& name, node_change what, auto done) { host_.change_node(name, what, std::move(done)); },
-          .takes_requests = [this] { return host_.takes_requests(); },
-          .lag_ms = [this] { return host_.lag_ms(); },
-          .faults = fault_parts_of(),
-          .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
-          .metrics = [this] { return parts_.node.metrics->text(); },
-          .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
-          .reader = reader_.get(),
-          .leaders_next_offset = [this] { return host_.told_next_sequence(); }};
+  return {
+      .system = *parts_.node.system,
+      .queries = queries_,
+      .time = *parts_.node.time,
+      .node = parts_.cluster.node,
+      .seed = process::random_number(),
+      .send = [this](const std::string& node, std::string message) { host_.send(node, cluster::desk_channel, std::move(message)); },
+      .send_request = [this](const std::string& node, std::string m) { return host_.send(node, cluster::request_channel, std::move(m)); },
+      .reachable = [this] { return host_.reachable(); },
+      .await_linearizable = [this](cluster::read_handler go) { host_.await_linearizable(std::move(go)); },
+      .subscribe = [this](std::function<void()> wake) { return host_.subscribe(std::move(wake)); },
+      .history = [this] { return storage::find_history(host_.state()).value_or(host_.told_history()); },
+      .cluster = [this] { return host_.status(); },
+      .change_node = [this](const std::string& name, node_change what, auto done) { host_.change_node(name, what, std::move(done)); },
+      .takes_requests = [this] { return host_.takes_requests(); },
+      .lag_ms = [this] { return host_.lag_ms(); },
+      .faults = fault_parts_of(),
+      .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
+      .metrics = [this] { return parts_.node.metrics->text(); },
+      .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
+      .reader = reader_.get(),
+      .leaders_next_offset = [this] { return host_.told_next_sequence(); }};
 }
 
 }  // namespace crema::commands

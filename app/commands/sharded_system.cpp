@@ -15,7 +15,7 @@
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "cluster/door/sharded_door.hpp"
-#include "cluster/links/shared_links.hpp"
+#include "cluster/links/links.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 
@@ -62,9 +62,9 @@ class sharded_system final : public deployment {
       of_shard.connect = [links = links_, shard](cluster::link_events events) { return links->open(shard, std::move(events)); };
       doors.push_back(&shards_.emplace_back(std::move(of_shard)).door());
     }
-    door_ = std::make_unique<cluster::sharded_door>(
+    door_ = std::make_unique<cluster::sharded_door>(cluster::sharded_door::parts{
         std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(), [this](auto go) { await_cut(std::move(go)); },
-        [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0);
+        [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0});
   }
   ~sharded_system() override { stop(); }
 

@@ -11,9 +11,7 @@ clustered_door::clustered_door(door_parts parts)
           parts_.time, parts_.seed, parts_.node, [desk = desk_] { return desk->leader().node; }, parts_.reachable, parts_.send_request})),
       faults_(std::make_shared<node_faults>(parts_.faults)) {}
 
-void clustered_door::ask(command_request request, answer_handler on_answer) { desk_->ask(std::move(request), std::move(on_answer)); }
-
-// Who follows is woken once the leader tells of more.
+// A subscriber is woken once the leader tells of more.
 event_page clustered_door::events(const event_query& query) const {
   if (is_elsewhere() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
   return parts_.queries.events(query);
@@ -55,39 +53,31 @@ bool clustered_door::live() const noexcept {
 
 nlohmann::json clustered_door::inspect(std::string_view report) const {
   if (report == "cluster") return parts_.cluster();
-  if (report == "health") return health();
+  if (report == "health") {
+    const auto here = desk_->leader().here;
+    auto all = here ? here->inspect(report) : nlohmann::json::object();
+    all["cluster"] = parts_.cluster();
+    return all;
+  }
   auto all = leader_here()->inspect(report);
   if (report == "faults")
     for (auto& f : faults_->all()) all.push_back(std::move(f));
   return all;
 }
 
-nlohmann::json clustered_door::health() const {
-  const auto here = desk_->leader().here;
-  auto all = here ? here->inspect("health") : nlohmann::json::object();
-  all["cluster"] = parts_.cluster();
-  return all;
-}
-
 void clustered_door::switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = desk_->leader().here)
-    here->switch_context(name, running, std::move(done));
-  else
-    done(ask_elsewhere());
+  if (const auto here = desk_->leader().here) return here->switch_context(name, running, std::move(done));
+  done(ask_elsewhere());
 }
 
 void clustered_door::resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) {
-  if (const auto here = desk_->leader().here)
-    here->resolve_dead_letter(id, replay, std::move(done));
-  else
-    done(ask_elsewhere());
+  if (const auto here = desk_->leader().here) return here->resolve_dead_letter(id, replay, std::move(done));
+  done(ask_elsewhere());
 }
 
 void clustered_door::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
-  if (desk_->leader().here)
-    parts_.change_node(name, what, std::move(done));
-  else
-    done(ask_elsewhere());
+  if (desk_->leader().here) return parts_.change_node(name, what, std::move(done));
+  done(ask_elsewhere());
 }
 
 result<nlohmann::json> clustered_door::add_fault(const nlohmann::json& fields) {

@@ -1,4 +1,4 @@
-// The front door of a system that many nodes run: any of them answers, whoever leads.
+// The front door of a system that many nodes run: any of them answers, whichever leads.
 //
 // Queries are answered here, from this node's copy of the state, once that has everything that was acknowledged before
 // (await_linearizable). A node without a copy asks the leader.
@@ -66,7 +66,7 @@ class clustered_door final : public front_door {
 
   // front_door
   const system_declaration& system() const noexcept override { return parts_.system; }
-  void ask(command_request request, answer_handler on_answer) override;
+  void ask(command_request request, answer_handler on_answer) override { desk_->ask(std::move(request), std::move(on_answer)); }
   bool may_lag() const noexcept override { return true; }
   other_nodes* others() const noexcept override { return requests_.get(); }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.await_linearizable(std::move(go)); }
@@ -108,8 +108,6 @@ class clustered_door final : public front_door {
   bool is_elsewhere() const noexcept { return parts_.reader != nullptr && !parts_.reader->is_here(); }
   std::shared_ptr<front_door> leader_here() const;
   rejection ask_elsewhere() const;
-
-  nlohmann::json health() const;
 
   const door_parts parts_;
   const std::shared_ptr<command_desk> desk_;

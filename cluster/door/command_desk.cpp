@@ -32,7 +32,7 @@ command_desk::command_desk(const system_declaration& system, const actors::clock
       time_(time),
       send_(std::move(send)),
       life_(actors::random_source(seed).next()),
-      numbers_(seed) {}
+      waiting_(seed) {}
 
 leadership command_desk::leader() const {
   const std::lock_guard lock(mutex_);
@@ -45,25 +45,19 @@ bool command_desk::has_just_lost_leader() const {
 }
 
 void command_desk::ask(command_request request, answer_handler on_answer) {
-  std::uint64_t number = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    number = ++numbers_;
-    const auto deadline_ms = time_.steady_ms() + request.time_limit.count();
-    waiting_.emplace(number, waiting{std::move(request), std::move(on_answer), deadline_ms});
-  }
+  std::unique_lock lock(mutex_);
+  const auto deadline_ms = time_.steady_ms() + request.time_limit.count();
+  const auto number = waiting_.add({std::move(request), std::move(on_answer), deadline_ms});
+  lock.unlock();
   pass_on(number);
 }
 
 void command_desk::set_leader(leadership now) {
-  std::vector<std::uint64_t> numbers;
-  {
-    const std::lock_guard lock(mutex_);
-    if (now.node.empty() && !leader_.node.empty()) lost_leader_ms_ = time_.steady_ms();
-    leader_ = std::move(now);
-    for (const auto& [number, w] : waiting_)
-      if (!w.is_here) numbers.push_back(number);
-  }
+  std::unique_lock lock(mutex_);
+  if (now.node.empty() && !leader_.node.empty()) lost_leader_ms_ = time_.steady_ms();
+  leader_ = std::move(now);
+  auto numbers = waiting_.numbers_if([](const waiting& w) { return !w.is_here; });
+  lock.unlock();
   std::sort(numbers.begin(), numbers.end());  // as they came
   for (const auto number : numbers) pass_on(number);
 }
@@ -79,23 +73,19 @@ idempotency_key command_desk::key_of(std::uint64_t number) const {
 }
 
 void command_desk::pass_on(std::uint64_t number) {
-  leadership to;
-  command_request request;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto at = waiting_.find(number);
-    if (at == waiting_.end() || at->second.is_here || leader_.node.empty()) return;
-    auto& w = at->second;
-    to = leader_;
-    w.is_here = to.here != nullptr;
-    if (!w.is_here) {
-      w.left_process = true;
-      w.sent_ms = time_.steady_ms();
-      if (!w.request.idempotency) w.request.idempotency = key_of(number);
-    }
-    request = w.request;
-    request.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, w.deadline_ms - time_.steady_ms()));
+  std::unique_lock lock(mutex_);
+  auto* const w = waiting_.find(number);
+  if (w == nullptr || w->is_here || leader_.node.empty()) return;
+  const auto to = leader_;
+  w->is_here = to.here != nullptr;
+  if (!w->is_here) {
+    w->left_process = true;
+    w->sent_ms = time_.steady_ms();
+    if (!w->request.idempotency) w->request.idempotency = key_of(number);
   }
+  auto request = w->request;
+  request.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, w->deadline_ms - time_.steady_ms()));
+  lock.unlock();
   if (!to.here) return send_(to.node, encode(forwarded_command{number, std::move(request)}));
   to.here->ask(std::move(request), [weak = weak_from_this(), number, term = to.term](command_answer a) {
     if (const auto self = weak.lock()) self->take_answer(number, term, std::move(a));
@@ -103,21 +93,14 @@ void command_desk::pass_on(std::uint64_t number) {
 }
 
 void command_desk::take_answer(std::uint64_t number, std::uint64_t term, command_answer answer) {
-  answer_handler tell;
-  bool must_wait = false;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto at = waiting_.find(number);
-    if (at == waiting_.end()) return;
-    auto& w = at->second;
-    w.is_here = false;
-    const bool may_repeat = lost_its_leader(answer) && (answer.refused->kind == rejection_kind::stopped || w.request.idempotency);
-    must_wait = leader_.leads_here_in(term);  // for the next leader, or the next tick
-    if (!may_repeat || leader_.works_here_in(term)) {
-      tell = std::move(w.on_answer);
-      waiting_.erase(at);
-    }
-  }
+  std::unique_lock lock(mutex_);
+  auto* const w = waiting_.find(number);
+  if (w == nullptr) return;
+  w->is_here = false;
+  const bool may_repeat = lost_its_leader(answer) && (answer.refused->kind == rejection_kind::stopped || w->request.idempotency);
+  const bool must_wait = leader_.leads_here_in(term);  // for the next leader, or the next tick
+  const auto tell = !may_repeat || leader_.works_here_in(term) ? waiting_.take(number).on_answer : nullptr;
+  lock.unlock();
   if (tell)
     tell(std::move(answer));
   else if (!must_wait)
@@ -125,29 +108,23 @@ void command_desk::take_answer(std::uint64_t number, std::uint64_t term, command
 }
 
 void command_desk::node_ended() {
-  std::vector<std::uint64_t> numbers;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& [number, w] : waiting_)
-      if (w.is_here) numbers.push_back(number);
-  }
+  std::unique_lock lock(mutex_);
+  const auto numbers = waiting_.numbers_if([](const waiting& w) { return w.is_here; });
+  lock.unlock();
   const rejection lost{rejection_kind::outcome_unknown, "The node lost its lead; whether this was carried out is not known.", {}, 1000};
   for (const auto number : numbers) take_answer(number, 0, {lost, {}, false});
 }
 
 void command_desk::take_answer(forwarded_answer a) {
-  answer_handler tell;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto at = waiting_.find(a.number);
-    if (at == waiting_.end()) return;  // it was sent twice
-    if (a.not_leading) {
-      at->second.sent_ms = 0;  // by the next tick, if not to the next leader before
-      return;
-    }
-    tell = std::move(at->second.on_answer);
-    waiting_.erase(at);
+  std::unique_lock lock(mutex_);
+  auto* const w = waiting_.find(a.number);
+  if (w == nullptr) return;  // it was sent twice
+  if (a.not_leading) {
+    w->sent_ms = 0;  // by the next tick, if not to the next leader before
+    return;
   }
+  const auto tell = waiting_.take(a.number).on_answer;
+  lock.unlock();
   tell(std::move(a.answer));
 }
 
@@ -175,22 +152,11 @@ void command_desk::serve(const std::string& node, forwarded_command command) {
 
 void command_desk::tick() {
   const auto now_ms = time_.steady_ms();
-  std::vector<std::pair<answer_handler, bool>> late;
-  std::vector<std::uint64_t> again;
-  {
-    const std::lock_guard lock(mutex_);
-    for (auto at = waiting_.begin(); at != waiting_.end();) {
-      auto& w = at->second;
-      if (!w.is_here && now_ms >= w.deadline_ms) {
-        late.emplace_back(std::move(w.on_answer), w.left_process);
-        at = waiting_.erase(at);
-        continue;
-      }
-      if (!w.is_here && now_ms - w.sent_ms >= send_again_after_ms) again.push_back(at->first);
-      ++at;
-    }
-  }
-  for (const auto& [tell, may_be_done] : late) tell({too_late(may_be_done), {}, false});
+  std::unique_lock lock(mutex_);
+  const auto late = waiting_.take_if([&](const waiting& w) { return !w.is_here && now_ms >= w.deadline_ms; });
+  auto again = waiting_.numbers_if([&](const waiting& w) { return !w.is_here && now_ms - w.sent_ms >= send_again_after_ms; });
+  lock.unlock();
+  for (const auto& w : late) w.on_answer({too_late(w.left_process), {}, false});
   std::sort(again.begin(), again.end());
   for (const auto number : again) pass_on(number);
 }

@@ -1,5 +1,5 @@
-// Commands that wait for the leader's answer, whoever leads meanwhile. Part of a clustered door, and outlives it where a leader still works
-// on something.
+// Commands that wait for the leader's answer, also while the lead moves. Part of a clustered door, and outlives it where a leader still
+// works on something.
 //
 // Thread-safe. Calls nobody while it holds its lock.
 #pragma once
@@ -8,9 +8,8 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
-#include <unordered_map>
-#include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "behaviors/core/front_door.hpp"
@@ -72,8 +71,7 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   mutable std::mutex mutex_;
   leadership leader_;
   std::optional<std::int64_t> lost_leader_ms_;  // the last time
-  std::unordered_map<std::uint64_t, waiting> waiting_;
-  std::uint64_t numbers_;  // begins at random: an answer to a command of this node's earlier life is nobody's
+  open_requests<waiting> waiting_;
 };
 
 }  // namespace crema::cluster

@@ -7,7 +7,8 @@ namespace crema::cluster {
 
 namespace {
 
-enum class message_kind : std::uint8_t { command = 1, answer = 2 };  // FROZEN
+enum class message_kind : std::uint8_t { command = 1, answer = 2 };       // FROZEN
+enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
 
 // Which of a message's optional parts follow. FROZEN
 enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16 };
@@ -15,47 +16,21 @@ enum : std::uint8_t { is_elsewhere = 1, is_refused = 2, is_replayed = 4, has_row
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
-std::string begin(message_kind kind, std::uint64_t number, std::uint8_t flags) {
-  std::string out;
-  out.push_back(static_cast<char>(kind));
-  wire::put_varint(out, number);
-  out.push_back(static_cast<char>(flags));
-  return out;
-}
-
-void put_trace(std::string& out, const trace_context& t) {
-  wire::put_bytes(out, to_traceparent(t));
-  if (t.state) wire::put_bytes(out, *t.state);
-}
-
-trace_context read_trace(wire::reader& in, bool with_state) {
-  auto t = parse_traceparent(in.bytes());
-  if (!t) throw decode_error("a forwarded command has no trace context");
-  if (with_state) t->state = std::make_shared<const std::string>(in.bytes());
-  return *t;
-}
-
-void put_key(std::string& out, const idempotency_key& k) {
-  out.append(reinterpret_cast<const char*>(k.key.data()), k.key.size());
-  wire::put_fixed64(out, k.fingerprint);
-}
-
-idempotency_key read_key(wire::reader& in) {
-  idempotency_key k;
-  const auto bytes = in.take(k.key.size());
-  std::copy(bytes.begin(), bytes.end(), reinterpret_cast<char*>(k.key.data()));
-  k.fingerprint = in.fixed64();
-  return k;
-}
-
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
   r.context = static_cast<std::uint16_t>(in.varint());
   r.time_limit = std::chrono::milliseconds(in.varint());
-  r.trace = read_trace(in, (flags & has_state) != 0);
+  const auto trace = parse_traceparent(in.bytes());
+  if (!trace) throw decode_error("a forwarded command has no trace context");
+  r.trace = *trace;
+  if ((flags & has_state) != 0) r.trace.state = std::make_shared<const std::string>(in.bytes());
   if ((flags & has_id) != 0) r.id = in.varint();
   if ((flags & has_version) != 0) r.expected_version = in.varint();
-  if ((flags & has_key) != 0) r.idempotency = read_key(in);
+  if ((flags & has_key) != 0) {
+    auto& k = r.idempotency.emplace();
+    in.take(k.key.size()).copy(reinterpret_cast<char*>(k.key.data()), k.key.size());
+    k.fingerprint = in.fixed64();
+  }
   if ((flags & has_read_only) != 0) {
     r.read_only.row = decode_value(in, types);
     for (auto left = in.varint(); left > 0; --left) {
@@ -73,8 +48,7 @@ command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_cata
   a.replayed = (flags & is_replayed) != 0;
   if ((flags & is_refused) != 0) a.refused = read_rejection(in);
   if ((flags & has_row) != 0) {
-    a.resource.id = in.varint();
-    a.resource.version = in.varint();
+    decoder{in}(a.resource.id, a.resource.version);
     a.resource.row = decode_value(in, types);
   }
   return a;
@@ -82,11 +56,12 @@ command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_cata
 
 // Its first byte is its place in the variant.
 void put_scalar(std::string& out, const scalar& s) {
-  out.push_back(static_cast<char>(s.index()));
-  if (const auto* n = std::get_if<std::int64_t>(&s)) wire::put_varint(out, wire::zigzag(*n));
-  if (const auto* d = std::get_if<decimal>(&s)) wire::put_varint(out, wire::zigzag(d->whole)), wire::put_varint(out, d->millionths);
-  if (const auto* yes = std::get_if<bool>(&s)) wire::put_varint(out, *yes ? 1 : 0);
-  if (const auto* text = std::get_if<std::string_view>(&s)) wire::put_bytes(out, *text);
+  encoder put{out};
+  put(static_cast<std::uint8_t>(s.index()));
+  if (const auto* n = std::get_if<std::int64_t>(&s)) put(wire::zigzag(*n));
+  if (const auto* d = std::get_if<decimal>(&s)) put(wire::zigzag(d->whole), d->millionths);
+  if (const auto* yes = std::get_if<bool>(&s)) put(*yes);
+  if (const auto* text = std::get_if<std::string_view>(&s)) put(*text);
 }
 
 scalar read_scalar(wire::reader& in) {
@@ -112,33 +87,26 @@ std::size_t read_below(wire::reader& in, std::size_t end) {
 }  // namespace
 
 void put_rejection(std::string& out, const rejection& why) {
-  out.push_back(static_cast<char>(why.kind));
-  wire::put_bytes(out, why.detail);
-  wire::put_bytes(out, why.field);
-  wire::put_varint(out, static_cast<std::uint64_t>(std::max<std::int64_t>(0, why.retry_after_ms)));
+  encoder{out}(why.kind, why.detail, why.field, std::max<std::int64_t>(0, why.retry_after_ms));
 }
 
 rejection read_rejection(wire::reader& in) {
   rejection why;
   why.kind = static_cast<rejection_kind>(in.byte());
   if (why.kind > rejection_kind::outcome_unknown) throw decode_error("an answer refuses for a reason that there is not");
-  why.detail = in.bytes();
-  why.field = in.bytes();
-  why.retry_after_ms = static_cast<std::int64_t>(in.varint());
+  decoder{in}(why.detail, why.field, why.retry_after_ms);
   return why;
 }
 
 void put_stored_row(std::string& out, const stored_row& r) {
-  for (const std::uint64_t n : {r.id, r.version, std::uint64_t{r.row.type().version}}) wire::put_varint(out, n);
   std::string fields;
   encode_fields(r.row.type(), r.row.data(), fields);
-  wire::put_bytes(out, fields);
+  encoder{out}(r.id, r.version, r.row.type().version, fields);
 }
 
 stored_row read_stored_row(wire::reader& in, const record_type& type) {
   stored_row r;
-  r.id = in.varint();
-  r.version = in.varint();
+  decoder{in}(r.id, r.version);
   const auto written_by = static_cast<std::uint16_t>(in.varint());
   r.row = decode_fields(type, written_by, in.bytes());
   return r;
@@ -146,9 +114,7 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
-  out.push_back(q.from.view ? '\1' : '\0');
-  wire::put_varint(out, q.from.index);
-  for (const std::uint64_t n : {r.offset, std::uint64_t{r.limit}, r.after, r.scan_limit, r.sort.size()}) wire::put_varint(out, n);
+  encoder{out}(q.from.view, q.from.index, r.offset, r.limit, r.after, r.scan_limit, r.sort.size());
   for (const auto& key : r.sort) wire::put_varint(out, 2 * (key.field ? *key.field + 1 : 0) + (key.descending ? 1 : 0));
   if (q.finder == nullptr) return;
   wire::put_varint(out, static_cast<std::uint64_t>(q.finder - resource_of(system, q.from).finders.data()));
@@ -162,10 +128,7 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   if (!q.from.view && !system.contexts[q.from.index].resource) throw decode_error("a query names a context that has no collection");
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
-  r.offset = in.varint();
-  r.limit = static_cast<std::uint32_t>(in.varint());
-  r.after = in.varint();
-  r.scan_limit = in.varint();
+  decoder{in}(r.offset, r.limit, r.after, r.scan_limit);
   for (auto left = in.varint(); left > 0; --left) {
     const auto key = read_below(in, 2 * (resource.row->fields.size() + 1));
     r.sort.push_back({key < 2 ? std::nullopt : std::optional(key / 2 - 1), key % 2 != 0});
@@ -181,17 +144,19 @@ std::string encode(const forwarded_command& c) {
   const auto flags = static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
                                                flag(static_cast<bool>(r.read_only.row), has_read_only) |
                                                flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state));
-  auto out = begin(message_kind::command, c.number, flags);
-  wire::put_varint(out, r.context);
-  wire::put_varint(out, static_cast<std::uint64_t>(std::max<std::int64_t>(0, r.time_limit.count())));
-  put_trace(out, r.trace);
-  if (r.id) wire::put_varint(out, *r.id);
-  if (r.expected_version) wire::put_varint(out, *r.expected_version);
-  if (r.idempotency) put_key(out, *r.idempotency);
+  auto out =
+      encode(message_kind::command, c.number, flags, r.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  encoder put{out};
+  if (r.trace.state) put(*r.trace.state);
+  if (r.id) put(*r.id);
+  if (r.expected_version) put(*r.expected_version);
+  if (r.idempotency) {
+    out.append(reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size());
+    put.fixed64(r.idempotency->fingerprint);
+  }
   if (r.read_only.row) {
     encode_value(r.read_only.row, out);
-    wire::put_varint(out, r.read_only.fields.size());
-    for (const auto at : r.read_only.fields) wire::put_varint(out, at);
+    put(r.read_only.fields);
   }
   encode_value(r.command, out);
   return out;
@@ -202,11 +167,10 @@ std::string encode(const forwarded_answer& a) {
   const auto& row = a.answer.resource;
   const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_elsewhere) | flag(refused.has_value(), is_refused) |
                                                flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row));
-  auto out = begin(message_kind::answer, a.number, flags);
+  auto out = encode(message_kind::answer, a.number, flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
-    wire::put_varint(out, row.id);
-    wire::put_varint(out, row.version);
+    encoder{out}(row.id, row.version);
     encode_value(row.row, out);
   }
   return out;
@@ -222,6 +186,24 @@ std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_v
     case message_kind::answer: return forwarded_answer{number, (flags & is_elsewhere) != 0, read_answer(in, flags, types)};
   }
   throw decode_error("a door sent something that is neither a command nor an answer");
+}
+
+void layout(auto& io, is<actors::message_batch> auto& b) {
+  io(b.from, b.to, b.context, b.last.sequence, b.last.index);
+  io.rest(b.messages);
+}
+void layout(auto& io, is<actors::batch_receipt> auto& r) { io(r.from, r.to, r.context, r.last.sequence, r.last.index, r.next_sequence); }
+
+std::string encode(const actors::message_batch& b) { return encode(shard_message_kind::batch, b); }
+std::string encode(const actors::batch_receipt& r) { return encode(shard_message_kind::receipt, r); }
+
+std::variant<actors::message_batch, actors::batch_receipt> decode_shard_message(std::string_view message) {
+  wire::reader in(message);
+  switch (decode<shard_message_kind>(in)) {
+    case shard_message_kind::batch: return decode<actors::message_batch>(in);
+    case shard_message_kind::receipt: return decode<actors::batch_receipt>(in);
+  }
+  throw decode_error("a shard sent something that is neither messages nor a receipt");
 }
 
 }  // namespace crema::cluster

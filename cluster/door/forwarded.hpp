@@ -1,5 +1,4 @@
-// A command or a query on its way from the door that was asked to the leader's, and the answer on its way back. Format:
-// docs/formats/links.md.
+// What goes to a shard's leader, and comes back from it: commands, queries, and messages of other shards. Format: docs/formats/links.md.
 //
 // The bytes come from a peer: decoding throws decode_error and touches nothing else.
 #pragma once
@@ -7,12 +6,49 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <variant>
+#include <vector>
 
-#include "behaviors/core/codec.hpp"
+#include "actors/runtime/message_batch.hpp"
 #include "behaviors/core/front_door.hpp"
+#include "cluster/byte_layout.hpp"
 
 namespace crema::cluster {
+
+/// Requests that were sent, or will be, and wait for their answers. Each has a number, which comes back with its answer. The owner locks.
+template <class Request>
+class open_requests {
+ public:
+  /// `seed`: random. Numbers begin there, so an answer to what this node asked in an earlier life is nobody's.
+  explicit open_requests(std::uint64_t seed) : last_number_(seed) {}
+
+  std::uint64_t add(Request r) { return all_.emplace(++last_number_, std::move(r)).first->first; }
+  /// nullptr: it was answered already, or given up.
+  Request* find(std::uint64_t number) {
+    const auto at = all_.find(number);
+    return at == all_.end() ? nullptr : &at->second;
+  }
+  /// One that is there.
+  Request take(std::uint64_t number) { return std::move(all_.extract(number).mapped()); }
+
+  /// In no order.
+  std::vector<std::uint64_t> numbers_if(auto holds) const {
+    std::vector<std::uint64_t> numbers;
+    for (const auto& [number, request] : all_)
+      if (holds(request)) numbers.push_back(number);
+    return numbers;
+  }
+  std::vector<Request> take_if(auto holds) {
+    std::vector<Request> taken;
+    for (const auto number : numbers_if(holds)) taken.push_back(take(number));
+    return taken;
+  }
+
+ private:
+  std::uint64_t last_number_;
+  std::unordered_map<std::uint64_t, Request> all_;
+};
 
 struct forwarded_command {
   std::uint64_t number = 0;  ///< the sender's; comes back with the answer
@@ -28,6 +64,10 @@ struct forwarded_answer {
 std::string encode(const forwarded_command& c);
 std::string encode(const forwarded_answer& a);
 std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_view message, const type_catalog& types);
+
+std::string encode(const actors::message_batch& b);
+std::string encode(const actors::batch_receipt& r);
+std::variant<actors::message_batch, actors::batch_receipt> decode_shard_message(std::string_view message);
 
 /// A page of a collection, or of what one of its finders finds.
 struct page_query {

@@ -111,10 +111,8 @@ void node_faults::receive(const std::string& message) {
   auto fields = json_or_discarded(message);
   const auto id = fields.is_object() ? fields.value("id", json(0)) : json();
   if (!id.is_number_unsigned()) throw decode_error("a fault has no id");
-  if (!parts_.enabled) {
-    telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part (faults.enabled)", {});
-    return;
-  }
+  if (!parts_.enabled)
+    return telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part (faults.enabled)", {});
   fields.erase("id");
   if (fields.empty()) {
     end([id](const fault& f) { return id == 0 || f.id == id; });
@@ -149,12 +147,10 @@ void node_faults::begin(fault f) {
 
 std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
   std::vector<fault> over;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto first = std::stable_partition(all_.begin(), all_.end(), [&](const fault& f) { return !which(f); });
-    over.assign(std::make_move_iterator(first), std::make_move_iterator(all_.end()));
-    all_.erase(first, all_.end());
-  }
+  std::unique_lock lock(mutex_);
+  std::copy_if(all_.begin(), all_.end(), std::back_inserter(over), which);
+  std::erase_if(all_, which);
+  lock.unlock();
   for (const auto& f : over)
     if (f.from == parts_.node) parts_.strike_link(f.to, {});
   return over.size();

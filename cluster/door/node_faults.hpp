@@ -1,7 +1,7 @@
 // Faults between the nodes of a cluster, injected on purpose: a link that loses, delays or carries nothing, a node that pauses, a leader
 // that steps down. docs/faults.md. Those within a node are the actors' (actors/runtime/fault_board.hpp).
 //
-// The node that is asked tells all others, and each does its own part. As a fault may cut a node off from who would end it, every one ends
+// The node that is asked tells all others, and each does its own part. As a fault may cut a node off from the operator, every one ends
 // by itself. Thread-safe.
 #pragma once
 
@@ -26,7 +26,7 @@ enum class node_fault_kind : std::uint8_t {
   drop,      ///< it loses some messages
   delay,     ///< it takes longer
   pause,     ///< the node's process stands still
-  step_down  ///< who leads hands over, once
+  step_down  ///< the leader hands over, once
 };
 constexpr auto texts(node_fault_kind) { return one_of("cut", "drop", "delay", "pause", "step-down"); }
 

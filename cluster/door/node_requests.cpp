@@ -1,55 +1,17 @@
 #include "cluster/door/node_requests.hpp"
 
-#include <atomic>
-#include <chrono>
 #include <utility>
-
-#include "behaviors/core/codec.hpp"
 
 namespace crema::cluster {
 
 namespace {
 
-// FROZEN. A request for the leader is answered by nobody else, who says so.
+// FROZEN. A request for the leader is answered by no other node: that says not_leading.
 enum class request_kind : std::uint8_t { request = 1, request_for_leader = 2, answer = 3, not_leading = 4 };
 
 // To stop a context takes as long as what is in flight there.
 constexpr std::int64_t leader_limit_ms = 120'000, each_limit_ms = 2'000;
 constexpr std::int64_t without_leader_ms = 5'000;  // of the time above, for which it waits for somebody to lead
-
-std::string begin(request_kind kind, std::uint64_t number) {
-  std::string out;
-  out.push_back(static_cast<char>(kind));
-  wire::put_varint(out, number);
-  return out;
-}
-
-std::string encode(std::uint64_t number, bool for_leader, const node_request& r) {
-  auto out = begin(for_leader ? request_kind::request_for_leader : request_kind::request, number);
-  for (const auto* part : {&r.method, &r.target, &r.body, &r.base}) wire::put_bytes(out, *part);
-  return out;
-}
-
-std::string encode(std::uint64_t number, const node_answer& a) {
-  auto out = begin(request_kind::answer, number);
-  wire::put_varint(out, a.status);
-  for (const auto* part : {&a.content_type, &a.headers, &a.body}) wire::put_bytes(out, *part);
-  return out;
-}
-
-node_request read_request(wire::reader& in) {
-  node_request r;
-  for (auto* part : {&r.method, &r.target, &r.body, &r.base}) *part = in.bytes();
-  return r;
-}
-
-node_answer read_answer(wire::reader& in) {
-  node_answer a;
-  a.status = static_cast<unsigned>(in.varint());
-  if (a.status < 200 || a.status > 599) throw decode_error("a node answered with a status that there is not");
-  for (auto* part : {&a.content_type, &a.headers, &a.body}) *part = in.bytes();
-  return a;
-}
 
 rejection lost(const std::string& node) {
   if (node.empty())
@@ -61,6 +23,13 @@ bool only_reads(const node_request& r) { return r.method == "GET" || r.method ==
 
 }  // namespace
 
+void layout(auto& io, is<node_request> auto& r) { io(r.method, r.target, r.body, r.base); }
+void layout(auto& io, is<node_answer> auto& a) {
+  io(a.status);
+  io.require(a.status >= 200 && a.status <= 599, "a node answered with a status that there is not");
+  io(a.content_type, a.headers, a.body);
+}
+
 void node_requests::ask_leader(const node_request& asked, node_answers done) {
   ask({asked, std::move(done), parts_.time.steady_ms() + leader_limit_ms, true, {}});
 }
@@ -68,70 +37,50 @@ void node_requests::ask_leader(const node_request& asked, node_answers done) {
 void node_requests::ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) {
   struct gathering {
     std::mutex mutex;
-    std::size_t open = 1;  // this call
+    std::size_t ended = 0;
     std::vector<node_answer> answers;
   };
-  const auto all = std::make_shared<gathering>();
-  const auto end_one = [all, done = std::move(done)] {
+  const auto nodes = parts_.reachable();
+  if (nodes.empty()) return done({});
+  const auto take = [all = std::make_shared<gathering>(), count = nodes.size(), done = std::move(done)](result<node_answer> a) {
     std::unique_lock lock(all->mutex);
-    if (--all->open > 0) return;
+    if (a) all->answers.push_back(std::move(*a));
+    if (++all->ended < count) return;
     lock.unlock();
     done(std::move(all->answers));
   };
-  for (const auto& node : parts_.reachable()) {
-    {
-      const std::lock_guard lock(all->mutex);
-      ++all->open;
-    }
-    const auto take = [all, end_one](result<node_answer> a) {
-      if (a) {
-        const std::lock_guard lock(all->mutex);
-        all->answers.push_back(std::move(*a));
-      }
-      end_one();
-    };
-    ask({asked, take, parts_.time.steady_ms() + each_limit_ms, false, node});
-  }
-  end_one();
+  for (const auto& node : nodes) ask({asked, take, parts_.time.steady_ms() + each_limit_ms, false, node});
 }
 
 void node_requests::ask(waiting w) {
-  std::uint64_t number = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    number = ++numbers_;
-    waiting_.emplace(number, std::move(w));
-  }
+  std::unique_lock lock(mutex_);
+  const auto number = waiting_.add(std::move(w));
+  lock.unlock();
   pass_on(number);
 }
 
-// To the leader, who may be this node by now, or to the node that it is for.
+// To the leader, which may be this node by now, or to the node that it is for.
 void node_requests::pass_on(std::uint64_t number) {
   const auto leader = parts_.leader();
-  std::string to, message;
-  std::optional<waiting> own;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto at = waiting_.find(number);
-    if (at == waiting_.end()) return;
-    auto& w = at->second;
-    if (w.for_leader) w.sent_to = leader;
-    if (w.sent_to.empty()) return;
-    to = w.sent_to;
-    if (to == parts_.node)
-      own = std::move(waiting_.extract(at).mapped());
-    else
-      message = encode(number, w.for_leader, w.asked);
-  }
-  if (!own) {
+  std::unique_lock lock(mutex_);
+  auto* const w = waiting_.find(number);
+  if (w == nullptr) return;
+  if (w->for_leader) w->sent_to = leader;
+  const auto to = w->sent_to;
+  if (to.empty()) return;
+  if (to != parts_.node) {
+    auto message = encode(w->for_leader ? request_kind::request_for_leader : request_kind::request, number, w->asked);
+    lock.unlock();
     if (!parts_.send(to, std::move(message))) keep_unsent(number);
     return;
   }
-  const std::lock_guard lock(handler_mutex_);
+  const auto own = waiting_.take(number);
+  lock.unlock();
+  const std::lock_guard handling(handler_mutex_);
   if (handler_)
-    handler_(own->asked, own->done);
+    handler_(own.asked, own.done);
   else
-    own->done(lost({}));
+    own.done(lost({}));
 }
 
 void node_requests::answer_by(handler h) {
@@ -141,11 +90,11 @@ void node_requests::answer_by(handler h) {
 
 void node_requests::answer(const std::string& node, std::uint64_t number, bool for_leader, node_request asked) {
   if (for_leader && lead()) {
-    (void)parts_.send(node, begin(request_kind::not_leading, number));
+    (void)parts_.send(node, encode(request_kind::not_leading, number));
     return;
   }
   const auto reply = [weak = weak_from_this(), node, number](const node_answer& a) {
-    if (const auto self = weak.lock()) (void)self->parts_.send(node, encode(number, a));
+    if (const auto self = weak.lock()) (void)self->parts_.send(node, encode(request_kind::answer, number, a));
   };
   const std::lock_guard lock(handler_mutex_);
   if (handler_) handler_(std::move(asked), reply);  // else it is about to end, and its link will tell
@@ -154,18 +103,18 @@ void node_requests::answer(const std::string& node, std::uint64_t number, bool f
 // Nobody has got it. What is for the leader may reach the next one; a node that cannot be reached has no answer.
 void node_requests::keep_unsent(std::uint64_t number) {
   const std::lock_guard lock(mutex_);
-  const auto at = waiting_.find(number);
-  if (at == waiting_.end()) return;
-  if (!at->second.for_leader) at->second.deadline_ms = 0;
-  at->second.sent_to.clear();
+  auto* const w = waiting_.find(number);
+  if (w == nullptr) return;
+  if (!w->for_leader) w->deadline_ms = 0;
+  w->sent_to.clear();
 }
 
-// Nothing: it has been answered, or another node has it.
-std::optional<node_requests::waiting> node_requests::take(std::uint64_t number, const std::string& node) {
-  const std::lock_guard lock(mutex_);
-  const auto at = waiting_.find(number);
-  if (at == waiting_.end() || at->second.sent_to != node) return std::nullopt;
-  return std::move(waiting_.extract(at).mapped());
+void node_requests::take_answer(const std::string& node, std::uint64_t number, node_answer a) {
+  std::unique_lock lock(mutex_);
+  if (const auto* const w = waiting_.find(number); w == nullptr || w->sent_to != node) return;  // answered, or another node has it
+  const auto answered = waiting_.take(number);
+  lock.unlock();
+  answered.done(std::move(a));
 }
 
 void node_requests::receive(const std::string& node, std::string_view message) {
@@ -174,53 +123,31 @@ void node_requests::receive(const std::string& node, std::string_view message) {
   const auto number = in.varint();
   switch (kind) {
     case request_kind::request:
-    case request_kind::request_for_leader: return answer(node, number, kind == request_kind::request_for_leader, read_request(in));
-    case request_kind::answer: {
-      auto a = read_answer(in);
-      if (const auto w = take(number, node)) w->done(std::move(a));
-      return;
-    }
+    case request_kind::request_for_leader: return answer(node, number, kind == request_kind::request_for_leader, decode<node_request>(in));
+    case request_kind::answer: return take_answer(node, number, decode<node_answer>(in));
     case request_kind::not_leading: return keep_unsent(number);
   }
   throw decode_error("a node sent something that is neither a request nor an answer");
 }
 
 void node_requests::lose(const std::string& node) {
-  std::vector<waiting> over;
-  {
-    const std::lock_guard lock(mutex_);
-    for (auto at = waiting_.begin(); at != waiting_.end();) {
-      auto& w = at->second;
-      const bool was_there = w.sent_to == node, goes_on = w.for_leader && only_reads(w.asked);
-      if (was_there && goes_on) w.sent_to.clear();
-      if (was_there && !goes_on) over.push_back(std::move(w));
-      at = was_there && !goes_on ? waiting_.erase(at) : std::next(at);
-    }
-  }
-  give_up(over);
+  std::unique_lock lock(mutex_);
+  const auto over = waiting_.take_if([&](const waiting& w) { return w.sent_to == node && !(w.for_leader && only_reads(w.asked)); });
+  for (const auto number : waiting_.numbers_if([&](const waiting& w) { return w.sent_to == node; })) waiting_.find(number)->sent_to.clear();
+  lock.unlock();
+  for (const auto& w : over) w.done(lost(w.sent_to));
 }
 
 void node_requests::tick() {
   const auto now_ms = parts_.time.steady_ms();
-  std::vector<waiting> over;
-  std::vector<std::uint64_t> unsent;
-  {
-    const std::lock_guard lock(mutex_);
-    for (auto at = waiting_.begin(); at != waiting_.end();) {
-      auto& w = at->second;
-      const auto deadline_ms = w.sent_to.empty() ? w.deadline_ms - leader_limit_ms + without_leader_ms : w.deadline_ms;
-      const bool is_over = now_ms >= deadline_ms;
-      if (is_over) over.push_back(std::move(w));
-      if (!is_over && w.sent_to.empty()) unsent.push_back(at->first);
-      at = is_over ? waiting_.erase(at) : std::next(at);
-    }
-  }
-  give_up(over);
-  for (const auto number : unsent) pass_on(number);
-}
-
-void node_requests::give_up(const std::vector<waiting>& over) const {
+  std::unique_lock lock(mutex_);
+  const auto over = waiting_.take_if([&](const waiting& w) {
+    return now_ms >= (w.sent_to.empty() ? w.deadline_ms - leader_limit_ms + without_leader_ms : w.deadline_ms);
+  });
+  const auto unsent = waiting_.numbers_if([](const waiting& w) { return w.sent_to.empty(); });
+  lock.unlock();
   for (const auto& w : over) w.done(lost(w.sent_to));
+  for (const auto number : unsent) pass_on(number);
 }
 
 }  // namespace crema::cluster

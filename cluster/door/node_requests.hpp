@@ -1,7 +1,7 @@
 // Operators' requests that other nodes answer, and those of other nodes that this one answers. Part of a clustered door.
 //
 // What is for the leader waits for one, and for the next one where it came to a node that leads no longer. What is lost on its way is sent
-// again where it only reads; else nobody knows whether it was carried out, and whoever waits is told so.
+// again where it only reads; else nobody knows whether it was carried out, and the caller is told so.
 //
 // Thread-safe. Calls nobody while it holds a lock, but for the handler of answer_by().
 #pragma once
@@ -10,14 +10,13 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "behaviors/core/front_door.hpp"
+#include "cluster/door/forwarded.hpp"
 
 namespace crema::cluster {
 
@@ -31,7 +30,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
     std::function<std::vector<std::string>()> reachable;
     std::function<bool(const std::string& node, std::string message)> send;  ///< false: it is lost
   };
-  explicit node_requests(parts p) : parts_(std::move(p)), numbers_(parts_.seed) {}
+  explicit node_requests(parts p) : parts_(std::move(p)), waiting_(parts_.seed) {}
 
   // other_nodes
   bool lead() const override { return parts_.leader() != parts_.node; }
@@ -59,13 +58,11 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   void pass_on(std::uint64_t number);
   void keep_unsent(std::uint64_t number);
   void answer(const std::string& node, std::uint64_t number, bool for_leader, node_request asked);
-  std::optional<waiting> take(std::uint64_t number, const std::string& node);
-  void give_up(const std::vector<waiting>& over) const;
+  void take_answer(const std::string& node, std::uint64_t number, node_answer a);
 
   const parts parts_;
   std::mutex mutex_;
-  std::uint64_t numbers_;  // begins at random: an answer to what this node asked in an earlier life is nobody's
-  std::unordered_map<std::uint64_t, waiting> waiting_;
+  open_requests<waiting> waiting_;
   std::mutex handler_mutex_;
   handler handler_;
 };

@@ -1,20 +1,397 @@
+// Both ends of the questions about a shard: the server answers them from a replica, the calls bring them there, and the reader asks them.
 #include "cluster/door/shard_reader.hpp"
 
 #include <algorithm>
+#include <condition_variable>
 #include <deque>
 #include <fstream>
+#include <future>
+#include <map>
+#include <mutex>
+#include <thread>
 #include <utility>
+#include <vector>
 
+#include "actors/stored_queries.hpp"
+#include "base/telemetry/log.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
+#include "storage/tables/homes.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::cluster {
 
 namespace {
 
-std::string begin_question(question what) { return std::string(1, static_cast<char>(what)); }
-std::string begin_question(question what, storage::table t) { return begin_question(what) + static_cast<char>(t); }
+// What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/links.md has what follows, and the answers.
+enum class question : std::uint8_t {
+  value = 1,    ///< of one key
+  references,   ///< all rows of reference data
+  entries,      ///< of a table, from a key on
+  last_entry,   ///< of a table, before a key
+  count,        ///< of a table's entries
+  page,         ///< of a collection or a finder
+  old_numbers,  ///< storage/tables/homes.hpp
+  copy,         ///< of all, for a backup: is it made?
+  piece         ///< of that copy
+};
+
+enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
+
+// Called once, on any thread. Must not wait: it may be the one that brings all answers.
+using reply = std::function<void(result<std::string>)>;
+
+constexpr std::int64_t ask_again_after_ms = 1000;
+constexpr std::size_t server_threads = 2;  // so that one long sort keeps nobody else waiting
+constexpr std::uint64_t answer_bytes_max = 1U << 20U;
+constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
+constexpr std::int64_t copy_forgotten_ms = 30'000;
+
+rejection has_no_replica() { return {rejection_kind::stopped, "This node has no replica of the shard any more; ask again.", {}, 1000}; }
+
+rejection no_replica_answers() {
+  return {rejection_kind::overloaded, "No node that has this part of the data answers; ask again.", {}, 1000};
+}
+
+std::string encode_reply(std::uint64_t number, const result<std::string>& answer) {
+  if (answer) return encode(call_kind::answer, number) + *answer;
+  auto out = encode(call_kind::refusal, number);
+  put_rejection(out, answer.why());
+  return out;
+}
+
+storage::table read_table(wire::reader& in) {
+  const auto number = in.byte();
+  if (number >= storage::table_count) throw decode_error("a node asks for a table that there is not");
+  return static_cast<storage::table>(number);
+}
+
+std::string entries_of(const storage::snapshot& now, wire::reader& in) {
+  const auto at = now.open(read_table(in));
+  const auto bytes_max = std::min(in.varint(), answer_bytes_max);
+  const bool behind_key = in.byte() != 0;
+  bool there = in.done() ? at->next() : at->seek(in.rest());
+  if (there && behind_key && at->key() == in.rest()) there = at->next();
+  std::string out(1, '\0');
+  for (; there && (out.size() == 1 || out.size() < bytes_max); there = at->next()) encoder{out}(at->key(), at->value());
+  out.front() = there ? '\1' : '\0';
+  return out;
+}
+
+std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
+  const auto at = now.open(read_table(in));
+  std::string out(1, '\1');
+  if (!in.done() && at->seek_before(in.rest())) encoder{out}(at->key(), at->value());
+  return out;
+}
+
+std::string references_of(const system_declaration& system, const storage::snapshot& now) {
+  auto all = actors::reference_data::read(system, now);
+  std::string out;
+  for (const auto& c : system.contexts) {
+    if (!c.is_reference_data) continue;
+    wire::put_varint(out, all[c.state].size());
+    for (const auto& row : all[c.state]) put_stored_row(out, {row.id, 0, row.state});
+  }
+  return out;
+}
+
+}  // namespace
+
+// Answers questions from this node's replica, once that has everything that was acknowledged before.
+//
+// Thread-safe. What is as quick as reading one row is answered at once. For the rest it has two threads, which begin with the first need.
+class shard_server {
+ public:
+  explicit shard_server(const shard_reader::parts& p)
+      : replica_(p.replica),
+        time_(p.time),
+        name_(p.seed),
+        queries_(replica_.system, replica_.state, p.sort_rows_max),
+        directory_(p.directory) {
+    std::filesystem::remove_all(directory_);  // of an earlier life
+  }
+
+  /// Throws decode_error. What it refuses as `stopped` is to be asked again, of the node that has a replica then.
+  void serve(std::string_view asked, reply done) {
+    const auto what = static_cast<question>(wire::reader(asked).byte());
+    if (!replica_.is_there()) return done(has_no_replica());
+    replica_.await_linearizable([this, what, asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
+      if (why)
+        done(std::move(*why));
+      else if (what == question::value || what == question::references)
+        done(answer(asked));
+      else
+        post([this, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
+          if (time_.steady_ms() < until_ms) done(answer(asked));  // else it was asked again, or given up
+        });
+    });
+  }
+
+  /// Removes copies that nobody fetches any more.
+  void tick() {
+    const std::lock_guard lock(mutex_);
+    for (auto& [backup, copy] : copies_) {
+      if (time_.steady_ms() - copy.asked_ms < copy_forgotten_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+        continue;
+      copy.asked_ms = time_.steady_ms();
+      work_.emplace_back([this, backup = backup] { remove_copy(backup); });
+      changed_.notify_one();
+    }
+  }
+
+  /// Afterwards its threads answer nothing.
+  void stop() {
+    std::unique_lock lock(mutex_);
+    stop_.request_stop();
+    auto threads = std::move(threads_);
+    lock.unlock();
+    changed_.notify_all();
+    for (auto& t : threads) t.join();
+    lock.lock();
+    copies_.clear();  // waits for those that are being made
+  }
+
+ private:
+  result<std::string> answer(std::string_view asked) try {
+    wire::reader in(asked);
+    if (!replica_.is_there()) return has_no_replica();
+    auto made = answer(static_cast<question>(in.byte()), in);
+    if (!replica_.is_there()) return has_no_replica();  // it may have read the empty state that takes a replica's place
+    return made;
+  } catch (const query_refused& e) { return e.why(); } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "what another node asked of a shard failed", {{"what", e.what()}});
+    return rejection{rejection_kind::failed, e.what(), {}, 0};
+  }
+
+  result<std::string> answer(question what, wire::reader& in) {
+    switch (what) {
+      case question::value:
+        return queries_.query([&](const storage::snapshot& now) {
+          const auto table = read_table(in);
+          const auto found = now.get(table, in.rest());
+          return found ? std::string(1, '\1').append(*found) : std::string();
+        });
+      case question::references: return queries_.query([&](const storage::snapshot& now) { return references_of(replica_.system, now); });
+      case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
+      case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
+      case question::count: return encode(replica_.state.read()->count(read_table(in)));
+      case question::page: return page_of(in);
+      case question::old_numbers: return old_numbers();
+      case question::copy: return copy_for(in.fixed64());
+      case question::piece: return piece_of(in);
+    }
+    throw decode_error("a node asks a question that there is not");
+  }
+
+  result<std::string> page_of(wire::reader& in) const {
+    const auto wanted = read_page_query(in, replica_.system);
+    const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
+                                                : queries_.list(wanted.from, wanted.request);
+    if (!found) return found.why();
+    auto out = encode(found->complete, found->total);
+    for (const auto& row : found->rows) put_stored_row(out, row);
+    return out;
+  }
+
+  std::string old_numbers() {
+    const std::lock_guard lock(old_numbers_mutex_);
+    if (!old_numbers_.empty()) return old_numbers_;
+    auto listed = queries_.query([&](const auto& now) { return storage::homes::list_old(now, replica_.system.contexts.size()); });
+    if (replica_.is_there()) old_numbers_ = listed;
+    return listed;
+  }
+
+  // Empty: it is still being made.
+  std::string copy_for(std::uint64_t backup) {
+    const auto directory = directory_ / std::to_string(backup);
+    std::unique_lock lock(mutex_);
+    auto& copy = copies_[backup];
+    copy.asked_ms = time_.steady_ms();
+    if (!copy.made.valid())
+      copy.made = std::async(std::launch::async, [this, directory] {
+        replica_.state.copy_to(directory, stop_.get_token());
+        if (!replica_.is_there()) throw query_refused(has_no_replica());
+      });
+    const auto made = copy.made;
+    lock.unlock();
+    if (made.wait_for(await_copy_for) != std::future_status::ready) return {};
+    made.get();
+    std::string out;
+    wire::put_fixed64(out, name_);
+    wire::put_varint(out, std::filesystem::file_size(directory / storage::data_file_name));
+    return out;
+  }
+
+  // A node that asks for what is behind its end has all of it.
+  result<std::string> piece_of(wire::reader& in) {
+    const auto backup = in.fixed64(), made_by = in.fixed64(), offset = in.varint();
+    std::ifstream file(directory_ / std::to_string(backup) / storage::data_file_name, std::ios::binary);
+    {
+      const std::lock_guard lock(mutex_);
+      const auto copy = copies_.find(backup);
+      if (copy == copies_.end() || made_by != name_ || !file)
+        return rejection::conflict("The lead of a shard moved while it was copied; ask again.");
+      copy->second.asked_ms = time_.steady_ms();
+    }
+    std::string piece(answer_bytes_max, '\0');
+    file.seekg(static_cast<std::streamoff>(offset)).read(piece.data(), static_cast<std::streamsize>(piece.size()));
+    piece.resize(static_cast<std::size_t>(file.gcount()));
+    if (piece.empty()) remove_copy(backup);
+    return piece;
+  }
+
+  void remove_copy(std::uint64_t backup) {
+    std::error_code ignored;  // then the next start does it
+    std::filesystem::remove_all(directory_ / std::to_string(backup), ignored);
+    const std::lock_guard lock(mutex_);
+    copies_.erase(backup);
+  }
+
+  void post(std::function<void()> work) {
+    const std::lock_guard lock(mutex_);
+    if (stop_.stop_requested()) return;
+    while (threads_.size() < server_threads) threads_.emplace_back([this] { this->work(); });
+    work_.push_back(std::move(work));
+    changed_.notify_one();
+  }
+
+  void work() {
+    for (;;) {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return stop_.stop_requested() || !work_.empty(); });
+      if (stop_.stop_requested()) return;
+      const auto next = std::move(work_.front());
+      work_.pop_front();
+      lock.unlock();
+      next();
+    }
+  }
+
+  const local_replica& replica_;
+  const actors::clock& time_;
+  const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
+  const actors::stored_queries queries_;
+  const std::filesystem::path directory_;
+
+  std::mutex old_numbers_mutex_;
+  std::string old_numbers_;  // they never change; empty: not listed yet
+
+  struct lent_copy {
+    std::shared_future<void> made;
+    std::int64_t asked_ms = 0;
+  };
+  std::mutex mutex_;  // all below
+  std::condition_variable changed_;
+  std::stop_source stop_;
+  std::map<std::uint64_t, lent_copy> copies_;  // by the number of their backup
+  std::deque<std::function<void()>> work_;
+  std::vector<std::thread> threads_;
+};
+
+// Brings questions to a node that has a replica, and their answers back. They change nothing, and so may be sent again.
+//
+// Thread-safe. Calls nobody while it holds its lock.
+class shard_calls {
+ public:
+  shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), server_(server), waiting_(p.seed) {}
+
+  void call(std::string asked, reply done) {
+    const auto to = whom_to_ask();
+    const auto now_ms = parts_.time.steady_ms();
+    std::unique_lock lock(mutex_);
+    if (stopped_) return lock.unlock(), done(no_replica_answers());
+    const auto number = waiting_.add({asked, std::move(done), now_ms + shard_reader::time_limit_ms, now_ms, to});
+    lock.unlock();
+    pass_on(number, to, asked);
+  }
+
+  /// Waits for the answer. Throws query_refused.
+  std::string call(std::string asked) {
+    const auto promised = std::make_shared<std::promise<result<std::string>>>();
+    auto coming = promised->get_future();
+    call(std::move(asked), [promised](result<std::string> answer) { promised->set_value(std::move(answer)); });
+    constexpr std::chrono::milliseconds wait_max{2 * shard_reader::time_limit_ms};  // a node that fails ticks no more
+    if (coming.wait_for(wait_max) != std::future_status::ready) throw query_refused(no_replica_answers());
+    auto answer = coming.get();
+    if (!answer) throw query_refused(answer.why());
+    return std::move(*answer);
+  }
+
+  void receive(const std::string& node, std::string_view message) {
+    wire::reader in(message);
+    const auto kind = static_cast<call_kind>(in.byte());
+    const auto number = in.varint();
+    switch (kind) {
+      case call_kind::question:
+        return server_.serve(in.rest(), [this, node, number](const result<std::string>& a) { parts_.send(node, encode_reply(number, a)); });
+      case call_kind::answer: return take(number, std::string(in.rest()));
+      case call_kind::refusal: return take(number, read_rejection(in));
+    }
+    throw decode_error("a node sent something that is neither a question nor an answer");
+  }
+
+  void tick() {
+    const auto to = whom_to_ask();
+    const auto now_ms = parts_.time.steady_ms();
+    const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
+    std::vector<std::pair<std::uint64_t, std::string>> again;
+    std::unique_lock lock(mutex_);
+    const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || now_ms >= w.deadline_ms; });
+    for (const auto number : waiting_.numbers_if(may_be_lost)) {
+      auto& w = *waiting_.find(number);
+      w.sent_to = to;
+      w.sent_ms = now_ms;
+      again.emplace_back(number, w.asked);
+    }
+    lock.unlock();
+    for (const auto& w : late) w.done(no_replica_answers());
+    for (const auto& [number, asked] : again) pass_on(number, to, asked);
+  }
+
+  void stop() {
+    std::unique_lock lock(mutex_);
+    stopped_ = true;
+    lock.unlock();
+    tick();
+  }
+
+ private:
+  struct waiting {
+    std::string asked;
+    reply done;
+    std::int64_t deadline_ms = 0, sent_ms = 0;
+    std::string sent_to;  // empty: nobody has it
+  };
+
+  // Empty: nobody.
+  std::string whom_to_ask() const { return parts_.replica.is_there() ? parts_.node : parts_.leader(); }
+
+  void pass_on(std::uint64_t number, const std::string& to, const std::string& asked) {
+    if (to == parts_.node)
+      server_.serve(asked, [this, number](result<std::string> answer) { take(number, std::move(answer)); });
+    else if (!to.empty())
+      parts_.send(to, encode(call_kind::question, number) + asked);
+  }
+
+  void take(std::uint64_t number, result<std::string> answer) {
+    std::unique_lock lock(mutex_);
+    auto* const w = waiting_.find(number);
+    if (w == nullptr) return;  // it was sent twice, or is too late
+    if (!answer && answer.why().kind == rejection_kind::stopped) return w->sent_to.clear();
+    const auto done = waiting_.take(number).done;
+    lock.unlock();
+    done(std::move(answer));
+  }
+
+  const shard_reader::parts& parts_;
+  shard_server& server_;
+  std::mutex mutex_;
+  open_requests<waiting> waiting_;
+  bool stopped_ = false;
+};
+
+namespace {
 
 // It asks for more and more entries at a time, as long as it goes forward.
 class remote_cursor final : public storage::cursor {
@@ -33,7 +410,7 @@ class remote_cursor final : public storage::cursor {
   }
   bool prev() override { return seek_before(place_); }
   bool seek_before(std::string_view key) override {
-    take(calls_.call(begin_question(question::last_entry, table_).append(key)));
+    take(calls_.call(encode(question::last_entry, table_).append(key)));
     if (!rest_.done()) return step();
     place_.clear();
     return stands_ = false;
@@ -45,10 +422,7 @@ class remote_cursor final : public storage::cursor {
   static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 1U << 20U;
 
   bool ask_from(std::string key, bool behind_it) {
-    auto asked = begin_question(question::entries, table_);
-    wire::put_varint(asked, bytes_wanted_);
-    asked.push_back(behind_it ? '\1' : '\0');
-    take(calls_.call(asked.append(key)));
+    take(calls_.call(encode(question::entries, table_, bytes_wanted_, behind_it).append(key)));
     if (!rest_.done()) return step();
     if (behind_it) return fall_off();
     place_ = std::move(key);
@@ -85,11 +459,11 @@ class remote_snapshot final : public storage::snapshot {
   explicit remote_snapshot(shard_calls& calls) : calls_(calls) {}
 
   std::optional<std::string_view> get(storage::table t, std::string_view key) const override {
-    const std::string_view answer = values_.emplace_back(calls_.call(begin_question(question::value, t).append(key)));
+    const std::string_view answer = values_.emplace_back(calls_.call(encode(question::value, t).append(key)));
     return answer.empty() ? std::nullopt : std::optional(answer.substr(1));
   }
   std::unique_ptr<storage::cursor> open(storage::table t) const override { return std::make_unique<remote_cursor>(calls_, t); }
-  std::uint64_t count(storage::table t) const override { return wire::reader(calls_.call(begin_question(question::count, t))).varint(); }
+  std::uint64_t count(storage::table t) const override { return wire::reader(calls_.call(encode(question::count, t))).varint(); }
 
  private:
   shard_calls& calls_;
@@ -106,24 +480,24 @@ result<T> decoded(const result<std::string>& answer, Read read) try {
 }  // namespace
 
 shard_reader::shard_reader(parts p)
-    : replica_(std::move(p.replica)),
-      server_(replica_, p.time, p.seed, p.sort_rows_max, std::move(p.directory)),
-      calls_({p.time, p.seed, p.node, [this, node = p.node, leader = std::move(p.leader)] { return is_here() ? node : leader(); },
-              std::move(p.send), [this](std::string_view asked, shard_calls::reply done) { server_.serve(asked, std::move(done)); }}),
-      random_(p.seed) {}
+    : parts_(std::move(p)),
+      server_(std::make_unique<shard_server>(parts_)),
+      calls_(std::make_unique<shard_calls>(parts_, *server_)),
+      random_(parts_.seed) {}
+shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
-  const auto& type = *resource_of(replica_.system, from).row;
-  calls_.call(begin_question(question::value, storage::table_of(from)).append(storage::row_key(from, id)),
-              [&type, id, done = std::move(done)](const result<std::string>& answer) {
-                done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) {
-                  return bytes.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, bytes.substr(1)));
-                }));
-              });
+  const auto& type = *resource_of(parts_.replica.system, from).row;
+  calls_->call(encode(question::value, storage::table_of(from)).append(storage::row_key(from, id)),
+               [&type, id, done = std::move(done)](const result<std::string>& answer) {
+                 done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) {
+                   return bytes.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, bytes.substr(1)));
+                 }));
+               });
 }
 
 void shard_reader::fetch_references(std::function<void(result<actors::reference_data::tables>)> done) {
-  calls_.call(begin_question(question::references), [&system = replica_.system, done = std::move(done)](const result<std::string>& answer) {
+  calls_->call(encode(question::references), [&system = parts_.replica.system, done = std::move(done)](const result<std::string>& answer) {
     done(decoded<actors::reference_data::tables>(answer, [&](std::string_view bytes) {
       actors::reference_data::tables all;
       wire::reader in(bytes);
@@ -138,30 +512,29 @@ void shard_reader::fetch_references(std::function<void(result<actors::reference_
 }
 
 result<page> shard_reader::ask_for(const page_query& wanted) const try {
-  auto asked = begin_question(question::page);
-  put_page_query(asked, wanted, replica_.system);
-  const auto answer = calls_.call(std::move(asked));
+  auto asked = encode(question::page);
+  put_page_query(asked, wanted, parts_.replica.system);
+  const auto answer = calls_->call(std::move(asked));
   wire::reader in(answer);
   page found;
-  found.complete = in.byte() != 0;
-  found.total = in.varint();
-  while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(replica_.system, wanted.from).row));
+  decoder{in}(found.complete, found.total);
+  while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(parts_.replica.system, wanted.from).row));
   return found;
 } catch (const query_refused& e) { return e.why(); }
 
-std::string shard_reader::old_numbers() const { return calls_.call(begin_question(question::old_numbers)); }
+std::string shard_reader::old_numbers() const { return calls_->call(encode(question::old_numbers)); }
 
 // Asked twice: a replica may have come or gone in between. While its snapshot lives, it stays.
 std::unique_ptr<storage::snapshot> shard_reader::read() const {
   if (is_here())
-    if (auto now = replica_.state.read(); is_here()) return now;
-  return std::make_unique<remote_snapshot>(calls_);
+    if (auto now = parts_.replica.state.read(); is_here()) return now;
+  return std::make_unique<remote_snapshot>(*calls_);
 }
 
 void shard_reader::copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const {
   const auto file = directory / storage::data_file_name, unfinished = directory / storage::unfinished_copy_name;
   if (is_here()) {
-    replica_.state.copy_to(directory, stop);
+    parts_.replica.state.copy_to(directory, stop);
     if (is_here()) return;
     storage::remove_file(file);  // it may be of the empty state that takes a replica's place
   }
@@ -184,18 +557,14 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   wire::put_fixed64(backup, random_.next());
   const auto call = [&](question what, std::string_view more) {
     if (stop.stop_requested()) throw storage::storage_error(storage_errc::stopped, "The copy was stopped; what there was of it is gone.");
-    return calls_.call(begin_question(what).append(backup).append(more));
+    return calls_->call(encode(what).append(backup).append(more));
   };
   std::string made;
   while (made.empty()) made = call(question::copy, {});  // each waits a while over there
   wire::reader in(made);
   const auto made_by = in.take(8);
   const auto bytes = in.varint();
-  const auto piece_at = [&](std::uint64_t offset) {
-    std::string more(made_by);
-    wire::put_varint(more, offset);
-    return call(question::piece, more);
-  };
+  const auto piece_at = [&](std::uint64_t offset) { return call(question::piece, std::string(made_by) + encode(offset)); };
   storage::replace_file(file, {});  // so that it is private
   std::ofstream out(file, std::ios::binary);
   constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // a commit beside it never waits for more than that
@@ -212,14 +581,16 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   } catch (const query_refused&) {}  // then the copy over there is deleted later
 }
 
+void shard_reader::receive(const std::string& node, std::string_view message) { calls_->receive(node, message); }
+
 void shard_reader::tick() {
-  calls_.tick();
-  server_.tick();
+  calls_->tick();
+  server_->tick();
 }
 
 void shard_reader::stop() {
-  server_.stop();
-  calls_.stop();
+  server_->stop();
+  calls_->stop();
 }
 
 }  // namespace crema::cluster

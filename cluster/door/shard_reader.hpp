@@ -1,32 +1,54 @@
 // A shard's state for this node's readers, wherever it is: the replica here, or else that of the node that leads the shard (ADR 80).
 //
-// What is asked of another node is linearizable. Who asks for it by the store's port waits for the answer, and each step sees the state
+// What is asked of another node is linearizable. A caller of the store's port waits for the answer, and each step sees the state
 // anew. That will do for the journal, which only grows, and for single rows. Pages are made over there, of one moment.
 //
 // Thread-safe. What waits throws query_refused.
 #pragma once
 
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "actors/runtime/clock.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "cluster/door/forwarded.hpp"
-#include "cluster/door/shard_server.hpp"
+#include "storage/store.hpp"
 
 namespace crema::cluster {
+
+/// A shard as this node has it. All of it outlives shard_reader::stop().
+struct local_replica {
+  const system_declaration& system;
+  const storage::store& state;
+  /// False: `state` is not to be read. It is false before the state goes.
+  std::function<bool()> is_there;
+  std::function<void(std::function<void(std::optional<rejection>)> go)> await_linearizable;
+};
+
+class shard_calls;
+class shard_server;
 
 class shard_reader final : public storage::store {
  public:
   struct parts {
     local_replica replica;
     const actors::clock& time;
-    std::uint64_t seed = 0;               ///< random
-    std::string node;                     ///< this one
-    std::function<std::string()> leader;  ///< empty: none is known
-    std::function<void(const std::string& node, std::string message)> send;
-    std::uint64_t sort_rows_max = 0;  ///< and the next: as of shard_server
-    std::filesystem::path directory;
+    std::uint64_t seed = 0;                                                  ///< random
+    std::string node;                                                        ///< this one
+    std::function<std::string()> leader;                                     ///< empty: none is known
+    std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
+    std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
+    std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
   };
-  explicit shard_reader(parts p);
+  /// For a fail-over, and the answer.
+  static constexpr std::int64_t time_limit_ms = 3000;
 
-  bool is_here() const { return replica_.is_there(); }
+  explicit shard_reader(parts p);
+  ~shard_reader() override;
+
+  bool is_here() const { return parts_.replica.is_there(); }
 
   // ---- linearizable, and nobody waits. `done` is called once, on any thread
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
@@ -42,23 +64,25 @@ class shard_reader final : public storage::store {
   std::unique_ptr<storage::transaction> write() override { throw std::logic_error("only a shard's leader writes to it"); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override;
   void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
-    replica_.state.update_copy(directory, stop);
+    parts_.replica.state.update_copy(directory, stop);
   }
-  storage::store_usage usage() const override { return replica_.state.usage(); }
-  storage::shortage short_of() const noexcept override { return replica_.state.short_of(); }
+  storage::store_usage usage() const override { return parts_.replica.state.usage(); }
+  storage::shortage short_of() const noexcept override { return parts_.replica.state.short_of(); }
   void make_room() noexcept override {}
 
-  /// As shard_calls has them.
-  void receive(const std::string& node, std::string_view message) { calls_.receive(node, message); }
+  /// A question or an answer of another node. Throws decode_error.
+  void receive(const std::string& node, std::string_view message);
+  /// Now and then: ends what is too late, sends again what may be lost, and removes copies that nobody fetches any more.
   void tick();
+  /// Refuses all questions that wait, and all that come. Its threads end.
   void stop();
 
  private:
   void fetch_copy(const std::filesystem::path& file, const std::stop_token& stop) const;
 
-  const local_replica replica_;
-  shard_server server_;
-  mutable shard_calls calls_;
+  const parts parts_;
+  const std::unique_ptr<shard_server> server_;
+  const std::unique_ptr<shard_calls> calls_;
   mutable actors::random_source random_;
 };
 

@@ -72,12 +72,12 @@ rejection sharded_door::of_one_shard() const {
                                          ".");
 }
 
-// What may live anywhere goes where its key says, so that who repeats the request finds its answer there.
+// What may live anywhere goes where its key says, so that a repeated request finds its answer there.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(), {}, false});
   const auto& context = system().contexts[request.context];
   if (context.is_reference_data)
-    on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { outlast_leases_([=] { tell(a); }); };
+    on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { parts_.outlast_leases([=] { tell(a); }); };
   if (request.id) return door_of(context.index, *request.id).ask(std::move(request), std::move(on_answer));
   const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
   const auto anywhere = [&] { return request.idempotency ? request.idempotency->key[0] : random_.next(); };
@@ -86,7 +86,7 @@ void sharded_door::ask(command_request request, answer_handler on_answer) {
 
 bool sharded_door::is_old(std::uint64_t id) const {
   const auto& all = system().contexts;
-  return homes_ != nullptr && std::any_of(all.begin(), all.end(), [&](const auto& c) { return homes_->is_old(c.index, id); });
+  return parts_.homes != nullptr && std::any_of(all.begin(), all.end(), [&](const auto& c) { return parts_.homes->is_old(c.index, id); });
 }
 
 std::optional<stored_row> sharded_door::get(collection_ref from, std::uint64_t id) const {
@@ -135,7 +135,7 @@ template <class Ask>
 result<page> sharded_door::merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const {
   auto wanted = request;
   wanted.offset = 0;
-  if (request.offset + request.limit > rows_max_) {
+  if (request.offset + request.limit > parts_.rows_max) {
     page counted;
     wanted.limit = 0;
     for (auto* const s : shards_) {
@@ -144,7 +144,7 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
       counted.total += part->total;
     }
     if (request.offset >= counted.total) return counted;
-    return rejection::invalid("page", "Of several shards only the first " + std::to_string(rows_max_) +
+    return rejection::invalid("page", "Of several shards only the first " + std::to_string(parts_.rows_max) +
                                           " rows can be paged through (runtime.sortRowsMax); use a finder.");
   }
   wanted.limit = static_cast<std::uint32_t>(request.offset + request.limit);
@@ -180,7 +180,7 @@ result<page> sharded_door::find(collection_ref from, const finder_declaration& f
 event_page sharded_door::events_of(std::size_t shard, event_query query) const {
   query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
   auto part = shards_[shard]->events(query);
-  if (part.events.empty() && part.at_end) part.next = std::min(part.next, shards_[shard]->next_offset());  // who asks may be ahead of it
+  if (part.events.empty() && part.at_end) part.next = std::min(part.next, shards_[shard]->next_offset());  // the caller may be ahead of it
   for (auto& e : part.events) e.offset = e.offset * count() + shard;
   part.next = part.next * count() + shard;
   return part;
@@ -262,7 +262,7 @@ void sharded_door::backup(const backup_request& wanted, std::function<void(std::
   const std::filesystem::path directory(wanted.directory);
   if (std::filesystem::exists(directory / storage::data_file_name))
     return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
-  await_cut_([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
+  parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
     const auto all = std::make_shared<gathering>(count(), [=](std::optional<rejection> failed) {

@@ -22,21 +22,18 @@ namespace crema::cluster {
 
 class sharded_door final : public front_door {
  public:
-  /// `shards`: their doors, which outlive this one. `rows_max`: so many of each shard are looked at for one page. `seed`: random. `homes`:
-  /// null where each number says where it lives. `await_cut`: calls back once what the shards have here begins with one moment of all.
-  /// `outlast_leases`: calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
-  /// `learns_homes`: it refuses requests until `homes` has learnt.
-  sharded_door(
-      std::vector<front_door*> shards, std::uint64_t rows_max, std::uint64_t seed, const storage::homes* homes = nullptr,
-      std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {},
-      std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); }, bool learns_homes = false)
-      : shards_(std::move(shards)),
-        rows_max_(rows_max),
-        homes_(homes),
-        learns_homes_(learns_homes),
-        await_cut_(std::move(await_cut)),
-        outlast_leases_(std::move(outlast_leases)),
-        random_(seed) {}
+  struct parts {
+    std::vector<front_door*> shards;        ///< their doors, which outlive this one
+    std::uint64_t rows_max = 0;             ///< so many of each shard are looked at for one page
+    std::uint64_t seed = 0;                 ///< random
+    const storage::homes* homes = nullptr;  ///< null where each number says where it lives
+    /// Calls back once what the shards have here begins with one moment of all.
+    std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
+    /// Calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
+    std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); };
+    bool learns_homes = false;  ///< it refuses requests until `homes` has learnt
+  };
+  explicit sharded_door(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
   std::span<front_door* const> shards() const noexcept override { return shards_; }
   front_door& home_of(std::uint16_t context, std::uint64_t id) override { return door_of(context, id); }
@@ -81,23 +78,19 @@ class sharded_door final : public front_door {
  private:
   std::size_t count() const noexcept { return shards_.size(); }
   front_door& door_of(std::uint16_t context, std::uint64_t id) const {
-    return *shards_[homes_ != nullptr ? homes_->of(context, id) : id % count()];
+    return *shards_[parts_.homes != nullptr ? parts_.homes->of(context, id) : id % count()];
   }
   /// Its number may say nothing, whatever it is the number of.
   bool is_old(std::uint64_t id) const;
-  bool is_starting() const noexcept { return learns_homes_ && !homes_->has_learnt(); }
+  bool is_starting() const noexcept { return parts_.learns_homes && !parts_.homes->has_learnt(); }
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
   rejection of_one_shard() const;
   template <class Ask>
   result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
-  const std::vector<front_door*> shards_;
-  const std::uint64_t rows_max_;
-  const storage::homes* const homes_;
-  const bool learns_homes_;
-  const std::function<void(std::function<void(std::optional<rejection>)>)> await_cut_;
-  const std::function<void(std::function<void()>)> outlast_leases_;
+  const parts parts_;
+  const std::vector<front_door*>& shards_ = parts_.shards;
   actors::random_source random_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <thread>
+#include <utility>
 #include <vector>
 
 namespace crema::cluster {
@@ -12,6 +14,12 @@ using nlohmann::json;
 
 constexpr std::uint64_t behind_much = 10'000;         // entries
 constexpr std::uint64_t disk_free_few = 1ULL << 30U;  // bytes
+
+// Empty: none is known to lead.
+std::string leader_of(const cluster_view& v) {
+  const auto found = std::find_if(v.nodes.begin(), v.nodes.end(), [&](const auto& n) { return n.second.replica == v.agreement.leader; });
+  return found == v.nodes.end() || v.agreement.leader == 0 ? std::string() : found->first;
+}
 
 const char* role_of(const cluster_view& v, replica_id id) {
   if (v.agreement.leader == id) return "leader";
@@ -81,11 +89,6 @@ std::vector<std::string> problems_of(const cluster_view& v) {
 
 }  // namespace
 
-std::string leader_of(const cluster_view& v) {
-  const auto found = std::find_if(v.nodes.begin(), v.nodes.end(), [&](const auto& n) { return n.second.replica == v.agreement.leader; });
-  return found == v.nodes.end() || v.agreement.leader == 0 ? std::string() : found->first;
-}
-
 json show(const cluster_view& v) {
   auto nodes = json::array();
   for (const auto& [name, row] : v.nodes) nodes.push_back(show_node(v, name, row));
@@ -99,6 +102,23 @@ json show(const cluster_view& v) {
           {"applied", v.applied},
           {"problems", problems_of(v)},
           {"nodes", nodes}};
+}
+
+node_report self_report::make(std::uint64_t applied, const piece_digest& piece, bool has_room) {
+  const auto now = steady::now();
+  const auto used = std::clock();
+  const std::chrono::duration<double> passed = now - std::exchange(looked_, now);
+  const auto busy = static_cast<double>(used - std::exchange(used_, used)) / CLOCKS_PER_SEC;
+  const auto share = busy / (std::max(passed.count(), 0.001) * std::max(1U, std::thread::hardware_concurrency()));
+  std::error_code ignored;  // then the disk's own errors say more
+  const auto disk = std::filesystem::space(directory_, ignored);
+  return {version_,
+          static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now - began_).count()),
+          static_cast<std::uint64_t>(std::clamp(share, 0.0, 1.0) * 1000),
+          ignored ? 0 : disk.available,
+          applied,
+          piece,
+          has_room};
 }
 
 }  // namespace crema::cluster

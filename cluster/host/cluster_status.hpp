@@ -1,15 +1,16 @@
-// The cluster as one node knows it, for people and programs: `/actuator/cluster`. Pure.
+// The cluster as one node knows it, for people and programs: `/actuator/cluster`. And what this node reports of itself for it.
 #pragma once
 
 #include <chrono>
+#include <ctime>
+#include <filesystem>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <set>
 #include <string>
 
 #include "cluster/consensus.hpp"
-#include "cluster/host/node_report.hpp"
-#include "cluster/host/node_row.hpp"
+#include "cluster/host/host_messages.hpp"
 #include "cluster/links/links.hpp"
 
 namespace crema::cluster {
@@ -26,9 +27,22 @@ struct cluster_view {
   std::map<std::string, link_state> links;
 };
 
-/// Of the node that leads; empty: none is known to.
-std::string leader_of(const cluster_view& v);
-/// `problems`: sentences, the worst first.
+/// Pure. `problems`: sentences, the worst first.
 nlohmann::json show(const cluster_view& v);
+
+/// Looks at this process and its disk. One thread.
+class self_report {
+ public:
+  self_report(std::string version, std::filesystem::path directory) : version_(std::move(version)), directory_(std::move(directory)) {}
+  node_report make(std::uint64_t applied, const piece_digest& piece, bool has_room);
+
+ private:
+  using steady = std::chrono::steady_clock;
+  const std::string version_;
+  const std::filesystem::path directory_;
+  const steady::time_point began_ = steady::now();
+  steady::time_point looked_ = began_;
+  std::clock_t used_ = std::clock();
+};
 
 }  // namespace crema::cluster

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "base/telemetry/log.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::cluster {
 
 namespace {
 
+constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.";  // FROZEN
+
+constexpr std::chrono::seconds word_holds{2};    // a node without a cluster says it several times a second
 constexpr std::chrono::seconds silent_after{5};  // a replica of which nothing was heard may be replaced by another of its node's name
 constexpr std::chrono::seconds last_words{1};    // … and what was under way when it ended
 constexpr std::chrono::seconds warn_every{10};
@@ -26,6 +29,20 @@ std::vector<replica_id> with(std::vector<replica_id> some, replica_id id) {
   return some;
 }
 
+// Calls `take` with the name and the value of each row that has this prefix.
+void for_each_named(const storage::snapshot& state, std::string_view prefix, auto take) {
+  const auto at = state.open(storage::table::applied);
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+    take(at->key().substr(prefix.size()), at->value());
+}
+
+// Without a value, it erases the row.
+std::string change_named(std::string_view prefix, const std::string& name, std::optional<std::string_view> value) {
+  std::string changes;
+  storage::append_change(changes, {storage::table::applied, std::string(prefix) + name, value});
+  return changes;
+}
+
 rejection no_such_node(const std::string& name) { return rejection::not_found("There is no node '" + name + "' in this cluster."); }
 
 std::function<void(proposal_result)> answered_by(const membership::answer& done) {
@@ -36,6 +53,68 @@ std::function<void(proposal_result)> answered_by(const membership::answer& done)
 }
 
 }  // namespace
+
+node_rows read_nodes(const storage::snapshot& state) {
+  node_rows all;
+  for_each_named(state, node_prefix, [&](std::string_view name, std::string_view row) { all.emplace(name, decode<node_row>(row)); });
+  return all;
+}
+
+std::set<std::string> read_drained(const storage::snapshot& state) {
+  std::set<std::string> all;
+  for_each_named(state, drained_prefix, [&](std::string_view name, std::string_view) { all.emplace(name); });
+  return all;
+}
+
+std::string put_node(const std::string& name, const node_row& row) { return change_named(node_prefix, name, encode(row)); }
+std::string erase_node(const std::string& name) { return put_drained(name, false) + change_named(node_prefix, name, std::nullopt); }
+std::string put_drained(const std::string& name, bool drained) {
+  return change_named(drained_prefix, name, drained ? std::optional<std::string_view>("1") : std::nullopt);
+}
+
+std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained) const {
+  std::vector<std::string> ring, spare;
+  for (const auto& [name, row] : nodes) (drained.contains(name) ? spare : ring).push_back(name);
+  if (!ring.empty()) std::rotate(ring.begin(), ring.begin() + static_cast<std::ptrdiff_t>(shard % ring.size()), ring.end());
+  ring.insert(ring.end(), spare.begin(), spare.end());
+  if (replicas != 0 && ring.size() > replicas) ring.resize(replicas);
+  return ring;
+}
+
+founding::founding(std::string node, const std::vector<std::string>& addresses) : node_(std::move(node)) {
+  for (const auto& a : addresses) named_.emplace(a, "");
+}
+
+void founding::meet(const std::string& address, const std::string& node) {
+  if (const auto at = named_.find(address); at != named_.end()) at->second = node;
+}
+
+bool founding::is_there(const std::string& node, time now) const {
+  if (node == node_) return true;
+  const auto at = words_.find(node);
+  return at != words_.end() && now - at->second.at < word_holds;
+}
+
+std::vector<std::string> founding::silent(time now) const {
+  std::vector<std::string> all;
+  for (const auto& [address, node] : named_)
+    if (node.empty() || !is_there(node, now)) all.push_back(address);
+  return all;
+}
+
+founder_word founding::word(time now) const {
+  founder_word w{{node_}, silent(now).empty()};
+  for (const auto& [node, said] : words_)
+    if (is_there(node, now)) w.knows.insert(node);
+  return w;
+}
+
+bool founding::is_founder(time now) const {
+  const auto own = word(now);
+  return own.complete && *own.knows.begin() == node_ && std::all_of(own.knows.begin(), own.knows.end(), [&](const std::string& node) {
+           return node == node_ || words_.at(node).word == own;
+         });
+}
 
 bool membership::is_running(replica_id id, time now) const {
   const auto heard = heard_.find(id);
@@ -50,14 +129,14 @@ void membership::note_room(const std::string& node, bool has_room) {
 }
 
 bool membership::consider(replica& leader, const announcement& a, time now) {
-  const auto nodes = read_nodes(*leader.state().read());
+  const auto nodes = read_nodes(leader);
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
   const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
   if (old != a.row.replica && !has_moved && is_running(old, now)) return warn_of_namesake(a, heard_.at(old), now), true;
   // Only members are given a state, so it was one.
   if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
-  if (known == nodes.end() || !(known->second == a.row)) {
+  if (known == nodes.end() || known->second != a.row) {
     auto changes = put_node(a.name, a.row);
     for (const auto& [name, row] : nodes)
       if (name != a.name && row.replica == a.row.replica) changes += erase_node(name);  // its directory was given to this node
@@ -83,7 +162,7 @@ void membership::retire_replica(replica& here, time now) const {
   const auto& who = here.who();
   const auto works = [&](replica_id id) { return has(who.voters, id) && (id == here.id() || is_running(id, now)); };
   const bool are_enough = !wanted.empty() && std::all_of(wanted.begin(), wanted.end(), works);
-  const auto nodes = read_nodes(*here.state().read());
+  const auto nodes = read_nodes(here);
   auto spare = who.learners;
   for (const auto id : who.voters) {
     const bool is_lost = std::none_of(nodes.begin(), nodes.end(), [&](const auto& n) { return n.second.replica == id; });  // with its disk
@@ -117,7 +196,7 @@ void membership::add_or_promote(replica& leader, const announcement& a, const no
 }
 
 void membership::remove(replica& leader, const std::string& name, time now, const answer& done) const {
-  const auto nodes = read_nodes(*leader.state().read());
+  const auto nodes = read_nodes(leader);
   const auto found = nodes.find(name);
   if (found == nodes.end()) return done(no_such_node(name));
   const auto id = found->second.replica;
@@ -136,7 +215,7 @@ void membership::remove_silent(replica& here, const std::vector<std::string>& ke
   if (!here.is_ready_to_lead()) return listens_since_.reset();
   const bool has_paused = now - std::exchange(looked_at_, now) > pause;
   if (!listens_since_ || has_paused) listens_since_ = now;
-  for (const auto& [name, row] : read_nodes(*here.state().read())) {
+  for (const auto& [name, row] : read_nodes(here)) {
     const auto heard = heard_.find(row.replica);
     const auto silent_since = heard == heard_.end() ? *listens_since_ : std::max(heard->second, *listens_since_);
     if (row.replica == here.id() || now - silent_since < after || std::find(keep.begin(), keep.end(), row.address) != keep.end()) continue;
@@ -147,7 +226,7 @@ void membership::remove_silent(replica& here, const std::vector<std::string>& ke
 }
 
 void membership::drain(replica& leader, const std::string& name, bool drained, const answer& done) {
-  if (!read_nodes(*leader.state().read()).contains(name)) return done(no_such_node(name));
+  if (!read_nodes(leader).contains(name)) return done(no_such_node(name));
   leader.propose(put_drained(name, drained), answered_by(done));
 }
 
@@ -169,7 +248,7 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
 
 std::optional<replica_id> membership::any_heir(const replica& leader, time now) const {
   std::optional<replica_id> latest;
-  for (const auto& [name, row] : read_nodes(*leader.state().read())) {
+  for (const auto& [name, row] : read_nodes(leader)) {
     if (row.replica == leader.id() || !heir(leader, name, now)) continue;
     if (!latest || heard_.at(row.replica) > heard_.at(*latest)) latest = row.replica;
   }

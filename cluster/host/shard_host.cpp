@@ -30,12 +30,6 @@ constexpr std::uint64_t piece_bytes = 512U << 10U;  // hashed in 1 to 3 ms
 storage::superseded lost_lead() { return storage::superseded("This node does not lead any more; another one goes on."); }
 
 // A question, or its answer: from which entry on a state has all that was acknowledged. docs/formats/links.md
-std::string encode_read(std::uint64_t question, std::optional<std::uint64_t> index = {}) {
-  std::string out;
-  wire::put_varint(out, question);
-  if (index) wire::put_varint(out, *index);
-  return out;
-}
 std::pair<std::uint64_t, std::optional<std::uint64_t>> decode_read(std::string_view message) {
   wire::reader in(message);
   const auto question = in.varint();
@@ -58,7 +52,7 @@ shard_host::shard_host(host_parts parts)
   auto& r = parts_.replica;
   r.order = this;
   r.consensus.seed = parts_.seed;
-  r.send = [this](const outgoing& o) { send(o); };
+  r.send = [this](const outgoing& o) { send_raft(o); };
   r.on_read = [this](const read_state& s) {
     lease_.answered(s.read);
     reads_.answer(s.read, s.index);
@@ -94,13 +88,13 @@ void shard_host::open() {
   } catch (const storage_error& e) {
     if (e.code() != storage_errc::format) throw;
     const bool has_data = std::filesystem::exists(r.directory / storage::data_file_name);  // of a node that stood alone
-    if (!has_data && parts_.join.empty() && noted_cluster_ == 0)
+    const bool is_alone = parts_.join.empty() && noted_cluster_ == 0;
+    if (is_alone && !has_data)
       throw std::invalid_argument(
           "cluster.join is not set, and there are no data: it names the links of the nodes with which the cluster begins, or of some that "
           "have begun one. A cluster of one names itself");
-    r.consensus.id = r.storage.new_log_id = parts_.seed | 1U;
-    make_replica(r, has_data && parts_.join.empty() && noted_cluster_ == 0 ? members{{r.consensus.id}, {}, {}, {}} : members{});
-    replica_ = std::make_unique<replica>(r);
+    own_.replica = parts_.seed | 1U;
+    begin_replica(is_alone ? members{{own_.replica}} : members{});
   }
   own_.replica = replica_->id();
   if (cluster_id() == 0) founding_.emplace(parts_.owner.node, parts_.join);
@@ -131,7 +125,7 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
   own_.address = links_->address();
   links_->set_cluster(cluster_id());
   for (const auto& address : parts_.join) links_->set_peer(address, address);
-  shown_.nodes = read_nodes(*replica_->state().read());
+  shown_.nodes = read_nodes(*replica_);
   for (const auto& [name, row] : shown_.nodes) learn(name, row);
   show_metrics();
   take_messages_at_once(true);
@@ -236,12 +230,10 @@ void shard_host::tick() {
 
 void shard_host::report() {
   const auto own = self_.make(replica_->applied(), hashed_.digest, replica_->state().has_room());
-  members_.note_room(parts_.owner.node, own.has_room);
   const auto message = encode(own);
   if (!news_ || parts_.placement.shard == 0 || replica_->applied() != 0)  // else it has nothing to add to what the first shard tells
-    for (const auto& [name, address] : addresses_) (void)links_->send(name, report_channel, message);
-  const std::lock_guard lock(shown_mutex_);
-  reports_[parts_.owner.node] = {own, steady_clock::now()};
+    for (const auto& [name, address] : addresses_) send(name, report_channel, message);
+  on_report(parts_.owner.node, own);
 }
 
 void shard_host::look_at_nodes() {
@@ -253,7 +245,7 @@ void shard_host::look_at_nodes() {
   if (parts_.remove_after > 0ms) members_.remove_silent(*replica_, parts_.join, parts_.remove_after, steady_clock::now());
   // What was known before may be old: a node that has moved says so itself, before a leader can write it down.
   for (const auto& [name, row] : nodes)
-    if (const auto before = shown_.nodes.find(name); before == shown_.nodes.end() || !(before->second == row)) learn(name, row);
+    if (const auto before = shown_.nodes.find(name); before == shown_.nodes.end() || before->second != row) learn(name, row);
   // One that was only known by its address has a link by its name now, or is this one.
   const auto all = founding_ ? std::vector<link_state>() : links_->state();
   const auto is_up = [&all](const std::string& name) {
@@ -261,8 +253,8 @@ void shard_host::look_at_nodes() {
   };
   for (const auto& l : all)
     if (l.answers_as != l.node && (l.answers_as == parts_.owner.node || is_up(l.answers_as))) links_->remove_peer(l.node);
-  if (replica_->cluster() == 0 && !news_)
-    return;  // one that begins anew reaches the others as its old state knew them, until it has theirs
+  // One that begins anew reaches the others as its old state knew them, until it has theirs.
+  if (replica_->cluster() == 0 && !news_) return;
   for (const auto& [name, row] : shown_.nodes)
     if (!nodes.contains(name) && addresses_.erase(name) > 0) links_->remove_peer(name);
   const std::lock_guard lock(shown_mutex_);
@@ -270,7 +262,7 @@ void shard_host::look_at_nodes() {
   shown_.drained = std::move(drained);
 }
 
-// To whoever can lead rather than this node.
+// To a node that can lead better than this one.
 void shard_host::give_up_lead(bool drained) {
   const auto now = steady_clock::now();
   const bool has_room = replica_->state().has_room();
@@ -321,7 +313,7 @@ bool shard_host::ask_who_leads(std::uint64_t question) {
   auto& agreement = replica_->agreement();
   const auto leader = leader_name();
   if (!leader.empty() && (std::exchange(last_question_, question) != question || !has_replica_))
-    return links_->send(leader, read_channel, encode_read(question));
+    return send(leader, read_channel, encode(question));
   lease_.asked(question, agreement.status().term, since_boot_ms());
   return agreement.read_index(question);
 }
@@ -332,7 +324,7 @@ void shard_host::on_read(const std::string& node, std::string_view message) {
   const auto answer = [this, node, question = question](const std::optional<rejection>& why) {
     if (why) return;
     if (!is_voter(node)) tell_news_to(node);
-    (void)links_->send(node, read_channel, encode_read(question, replica_->applied()));
+    send(node, read_channel, encode(question, replica_->applied()));
   };
   if (!replica_->is_ready_to_lead()) return;  // it will ask again
   lease_wanted_ = true;
@@ -364,12 +356,12 @@ bool shard_host::take_at_once(const std::string& node, std::uint32_t channel, co
   return true;
 }
 
-// Who gets news is answered behind them, by the replica's thread.
+// A node that gets news is answered behind them, by the replica's thread.
 bool shard_host::answer_by_lease(const std::string& node, std::string_view message) try {
   const auto [question, index] = decode_read(message);
   if (index || since_boot_ms() >= lease_until_ms_ || !is_voter(node)) return false;
   lease_wanted_ = true;
-  (void)links_->send(node, read_channel, encode_read(question, readable_up_to_));
+  send(node, read_channel, encode(question, readable_up_to_.load()));
   return true;
 } catch (const decode_error&) { return false; }
 
@@ -384,14 +376,14 @@ void shard_host::on_message(const std::string& node, std::uint32_t channel, cons
     case raft_channel: return on_raft(node, message, false);
     case raft_with_state_channel: return on_raft(node, message, true);
     case desk_channel: return desk_->receive(node, message);
-    case founding_channel: return on_founding(decode_founding(message));
+    case founding_channel: return on_founding(decode<founding_message>(message));
     case request_channel: return requests_->receive(node, message);
-    case membership_channel: return consider(decode_announcement(message));
-    case report_channel: return on_report(node, decode_report(message));
+    case membership_channel: return consider(decode<announcement>(message));
+    case report_channel: return on_report(node, decode<node_report>(message));
     case fault_channel: return faults_->receive(message);
-    case renewal_channel: return renew(decode_renewal(message));
+    case renewal_channel: return renew(decode<renewal>(message));
     case read_channel: return on_read(node, message);
-    case news_channel: return on_news(decode_news(message));
+    case news_channel: return on_news(decode<shard_news>(message));
     case reader_channel:
       if (reader_) reader_->receive(node, message);
       return;
@@ -414,7 +406,7 @@ void shard_host::on_founding(const founding_message& m) {
   if (m.name == parts_.owner.node) return;
   learn(m.name, m.row);
   if (cluster_id() != 0) {
-    if (!m.word.knows.empty()) (void)links_->send(m.name, founding_channel, encode(founding_message{parts_.owner.node, own_, {}}));
+    if (!m.word.knows.empty()) send(m.name, founding_channel, encode(founding_message{parts_.owner.node, own_, {}}));
   } else if (founding_ && m.word.knows.empty()) {
     founding_.reset();
   } else if (founding_) {
@@ -424,7 +416,7 @@ void shard_host::on_founding(const founding_message& m) {
 }
 
 void shard_host::on_raft(const std::string& node, const std::string& message, bool with_state) {
-  const auto e = decode_envelope(message);
+  const auto e = decode<envelope>(message);
   learn(node, e.from);
   members_.hear(e.from.replica, steady_clock::now());
   if (!with_state) return replica_->receive(e.payload);
@@ -442,39 +434,23 @@ void shard_host::on_state(const std::filesystem::path& file) {
   storage::rename_durably(file, incoming / storage::data_file_name);
 }
 
-void shard_host::send(const outgoing& o) {
+void shard_host::send_raft(const outgoing& o) {
   const auto to = o.what.to;
   const auto name = names_.find(to);
   if (name == names_.end()) return post([this, to] { replica_->agreement().report_unreachable(to); });
   auto bytes = encode(envelope{own_, o.what.snapshot, o.what.payload});
   if (o.state.empty()) {
-    if (!links_->send(name->second, raft_channel, std::move(bytes))) post([this, to] { replica_->agreement().report_unreachable(to); });
+    if (!send(name->second, raft_channel, std::move(bytes))) post([this, to] { replica_->agreement().report_unreachable(to); });
     return;
   }
   links_->send_file(name->second, o.state / storage::data_file_name, "state",
                     [this, to, node = name->second, bytes = std::move(bytes)](const std::string& error) {
                       post([this, to, node, bytes, arrived = error.empty()] {
-                        const bool sent = arrived && links_->send(node, raft_with_state_channel, bytes);
+                        const bool sent = arrived && send(node, raft_with_state_channel, bytes);
                         replica_->agreement().report_snapshot(to, sent);
                       });
                     });
 }
-
-void shard_host::send_to_desk(const std::string& node, std::string message) { (void)links_->send(node, desk_channel, std::move(message)); }
-
-void shard_host::send_to_reader(const std::string& node, std::string message) {
-  (void)links_->send(node, reader_channel, std::move(message));
-}
-
-void shard_host::send_shard_message(const std::string& node, std::string message) {
-  (void)links_->send(node, shard_message_channel, std::move(message));
-}
-
-bool shard_host::send_request(const std::string& node, std::string message) {
-  return links_->send(node, request_channel, std::move(message));
-}
-
-bool shard_host::send_fault(const std::string& node, std::string message) { return links_->send(node, fault_channel, std::move(message)); }
 
 std::vector<std::string> shard_host::reachable() const {
   std::vector<std::string> nodes;
@@ -502,7 +478,7 @@ bool shard_host::takes_requests() const {
   if (own == shown_.nodes.end() || shown_.drained.contains(parts_.owner.node)) return false;
   const bool votes = has(shown_.who.voters, own->second.replica);
   if (shown_.replicas == 0) return votes;
-  // Who restarts one node after the other waits for this. So after a start it is not ready while a shard lacks its vote.
+  // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
   const auto placed = replica_placement{parts_.placement.shard, shown_.replicas}.among(shown_.nodes, shown_.drained);
   const auto has_vote = [this](const auto& n) { return has(shown_.who.voters, n.second.replica); };
   const bool is_missed = std::count_if(shown_.nodes.begin(), shown_.nodes.end(), has_vote) < std::ssize(placed) &&
@@ -595,8 +571,6 @@ void shard_host::show_metrics() {
   });
 }
 
-void shard_host::reload_certificates() { links_->reload_certificates(); }
-
 // ---- the actors' thread
 
 void shard_host::follow_lead() {
@@ -610,7 +584,7 @@ void shard_host::follow_lead() {
   for (;;) {
     {
       std::unique_lock lock(lead_mutex_);
-      const auto changed = [&] { return ending_ || !(lead_ == now); };
+      const auto changed = [&] { return ending_ || lead_ != now; };
       lead_changed_.wait(lock, [&] { return changed() || !actors_failure_.empty(); });
       // Actors that lost their lead fail a moment before its end is known here.
       if (!lead_changed_.wait_for(lock, 1s, changed)) break;

@@ -8,12 +8,12 @@
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over. Another thread starts and ends them,
 // as that may take a while, and Raft must not wait.
 //
-// Where no node has a cluster, one of them begins it (founding.hpp). A node that is no member announces itself until the leader has made it
-// one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no leader,
-// announces itself, too, and is told to come back as a new replica.
+// Where no node has a cluster, one of them begins it (membership.hpp). A node that is no member announces itself until the leader has made
+// it one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no
+// leader, announces itself, too, and is told to come back as a new replica.
 //
 // With fewer replicas than nodes, a node may never be let in, or its replica may move away. Then its own is empty, it goes on announcing
-// itself, and the leader tells it the news of the shard (shard_news.cpp).
+// itself, and the leader tells it the news of the shard.
 #pragma once
 
 #include <atomic>
@@ -37,12 +37,9 @@
 #include "cluster/door/node_requests.hpp"
 #include "cluster/door/shard_reader.hpp"
 #include "cluster/host/cluster_status.hpp"
-#include "cluster/host/founding.hpp"
-#include "cluster/host/leader_lease.hpp"
+#include "cluster/host/host_messages.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/membership.hpp"
-#include "cluster/host/node_report.hpp"
-#include "cluster/host/node_row.hpp"
 #include "cluster/host/shared_state.hpp"
 #include "cluster/host/state_comparison.hpp"
 #include "cluster/links/links.hpp"
@@ -64,13 +61,13 @@ struct host_parts {
   /// Instead of links of its own. Called once.
   std::function<std::unique_ptr<link_port>(link_events events)> connect;
   link_owner owner;
-  std::vector<std::string> join;              ///< addresses of the cluster's nodes; what founding.hpp needs, where there is nothing yet
+  std::vector<std::string> join;              ///< addresses of the cluster's nodes; what founding needs, where there is nothing yet
   std::chrono::milliseconds remove_after{0};  ///< another node, once it is silent for so long; 0: never
   replica_placement placement;
   replica_parts replica;   ///< without its id, order and events
   std::uint64_t seed = 0;  ///< random
   std::string version;     ///< of this program
-  /// From another shard's leader, or to it: cluster/door/shard_messages.hpp. Throws decode_error.
+  /// From another shard's leader, or to it: cluster/door/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: they ended by themselves, also as this node's lead did. From any thread; not while they start.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
@@ -99,15 +96,13 @@ class shard_host final : public storage::commit_order {
   /// Of the journal, and the id of its history, as the leader has told a node without a replica.
   std::uint64_t told_next_sequence() const noexcept { return told_next_sequence_; }
   std::string told_history() const;
-  void send_to_reader(const std::string& node, std::string message);
-  void send_to_desk(const std::string& node, std::string message);
   /// False: it is lost.
-  [[nodiscard]] bool send_request(const std::string& node, std::string message);
+  bool send(const std::string& node, host_channel channel, std::string message) { return links_->send(node, channel, std::move(message)); }
   /// Other nodes.
   std::vector<std::string> reachable() const;
   /// All of the cluster.
   std::vector<std::string> nodes() const;
-  /// Who ought to lead; empty: no node is known.
+  /// The node that ought to lead; empty: no node is known.
   std::string preferred_leader() const;
   /// It has a copy or needs none, and is not drained.
   bool takes_requests() const;
@@ -123,12 +118,9 @@ class shard_host final : public storage::commit_order {
   void change_node(const std::string& name, node_change what, membership::answer done);
   /// Hands the lead to any node that can take it.
   void step_down();
-  /// What is lost is sent again.
-  void send_shard_message(const std::string& node, std::string message);
-  [[nodiscard]] bool send_fault(const std::string& node, std::string message);
   void strike_link(const std::string& to, const link_fault& fault) { links_->strike(to, fault); }
   /// Throws std::invalid_argument, and the old ones stay.
-  void reload_certificates();
+  void reload_certificates() { links_->reload_certificates(); }
 
   /// The journal's, while this node leads. Throws storage::superseded once it does not, or leads anew.
   void commit(std::string_view changes) override;
@@ -136,21 +128,6 @@ class shard_host final : public storage::commit_order {
   void confirm_lead();
 
  private:
-  enum : std::uint32_t {
-    raft_channel,
-    raft_with_state_channel,
-    desk_channel,
-    membership_channel,
-    request_channel,
-    founding_channel,
-    report_channel,
-    fault_channel,
-    renewal_channel,
-    shard_message_channel,
-    read_channel,
-    news_channel,
-    reader_channel
-  };                                                        // FROZEN: docs/formats/links.md
   static constexpr std::chrono::seconds hand_over_max{10};  // for the actors' end, and the next leader's beginning
 
   struct lead_state {
@@ -195,12 +172,12 @@ class shard_host final : public storage::commit_order {
   void on_report(const std::string& node, const node_report& r);
   void on_founding(const founding_message& m);
   void on_state(const std::filesystem::path& file);
-  void send(const outgoing& o);
+  void send_raft(const outgoing& o);
   void learn(const std::string& name, const node_row& row);
   void look_at_nodes();
   std::string leader_name() const;
 
-  // For nodes without a replica: shard_news.cpp
+  // For nodes without a replica: also in shard_members.cpp
   shard_news own_news() const;
   void tell_news();
   void tell_news_to(const std::string& node);

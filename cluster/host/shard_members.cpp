@@ -1,11 +1,13 @@
-// The part of a host that sees to the members of its cluster: how it begins, who joins, who leads next, and whether all have the same data.
-#include <nlohmann/json.hpp>
+// The part of a host that sees to the members of its cluster: how it begins, which nodes join, which leads next, and whether all have the
+// same data. And to nodes without a replica: the leader sends them news of the shard.
 #include <utility>
 
 #include "base/telemetry/log.hpp"
 #include "cluster/host/shard_host.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
+#include "storage/journal/journal_reader.hpp"
+#include "storage/tables/format.hpp"
 
 namespace crema::cluster {
 
@@ -15,6 +17,8 @@ using std::chrono::steady_clock;
 namespace {
 
 constexpr auto compare_every = 2s;
+constexpr auto news_every = 20ms;  // at the most, while the state changes
+constexpr auto news_are_old = 1s;  // each announcement is answered by some, five times a second
 
 }  // namespace
 
@@ -31,8 +35,8 @@ void shard_host::seek_cluster() {
   if (there_is_one) return founding_.reset();
   if (founding_->is_founder(now)) return begin_cluster();
   const founding_message m{parts_.owner.node, own_, founding_->word(now)};
-  for (const auto& address : parts_.join) (void)links_->send(address, founding_channel, encode(m));
-  for (const auto& [id, name] : names_) (void)links_->send(name, founding_channel, encode(m));
+  for (const auto& address : parts_.join) send(address, founding_channel, encode(m));
+  for (const auto& [id, name] : names_) send(name, founding_channel, encode(m));
   if (ticks_ % 200 == 0)
     for (const auto& address : founding_->silent(now))
       telemetry::log(telemetry::level::info, "the cluster begins once all nodes of cluster.join are there", {{"missing", address}});
@@ -42,7 +46,7 @@ void shard_host::seek_cluster() {
 void shard_host::begin_cluster() {
   const auto alone = state_.replacing();
   replica_.reset();
-  begin_replica({{own_.replica}, {}, {}, {}});
+  begin_replica({{own_.replica}});
   founding_.reset();
   telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", parts_.owner.node}});
 }
@@ -56,22 +60,22 @@ void shard_host::begin_replica(const members& who) {
 }
 
 void shard_host::announce() {
-  const auto nodes = read_nodes(*replica_->state().read());
+  const auto nodes = read_nodes(*replica_);
   const auto known = nodes.find(parts_.owner.node);
   const bool is_voter = has_replica_ && has(replica_->who().voters, own_.replica) && known != nodes.end() && known->second == own_;
   // One that hears of no leader may have been removed while it was away: its own copy does not tell.
   if (is_voter && replica_->agreement().status().leader != 0) return;
   const announcement a{parts_.owner.node, own_, replica_->applied()};
   if (replica_->is_ready_to_lead()) return consider(a);
-  if (const auto leader = leader_name(); !leader.empty() && links_->send(leader, membership_channel, encode(a))) return;
-  for (const auto& address : parts_.join) (void)links_->send(address, membership_channel, encode(a));
-  for (const auto& [id, name] : names_) (void)links_->send(name, membership_channel, encode(a));
+  if (const auto leader = leader_name(); !leader.empty() && send(leader, membership_channel, encode(a))) return;
+  for (const auto& address : parts_.join) send(address, membership_channel, encode(a));
+  for (const auto& [id, name] : names_) send(name, membership_channel, encode(a));
 }
 
 void shard_host::consider(const announcement& a) {
   learn(a.name, a.row);
   if (!replica_->is_ready_to_lead()) {
-    if (const auto leader = leader_name(); !leader.empty()) (void)links_->send(leader, membership_channel, encode(a));
+    if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
     return;
   }
   tell_news_to(a.name);
@@ -79,10 +83,9 @@ void shard_host::consider(const announcement& a) {
   // It will put its data aside, so this must not be the word of a leader that was replaced without knowing. A majority confirms it first.
   ask_majority([this, a](const std::optional<rejection>& why) {
     if (why || is_member(replica_->who(), a.row.replica)) return;
-    const auto nodes = read_nodes(*replica_->state().read());
+    const auto nodes = read_nodes(*replica_);
     const bool has_moved = parts_.placement.replicas != 0 && nodes.contains(a.name) && nodes.at(a.name).replica == a.row.replica;
-    (void)links_->send(a.name, renewal_channel,
-                       encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
+    send(a.name, renewal_channel, encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
   });
 }
 
@@ -121,14 +124,13 @@ void shard_host::look_at_hand_over() {
   const bool moved = now.leader != own_.replica && now.leader != 0;
   if (!moved && steady_clock::now() < hand_over_->until) return;
   const auto over = std::exchange(hand_over_, std::nullopt);  // where it did not move, this node leads on
-  over->done(moved
-                 ? std::nullopt
-                 : std::optional(rejection{rejection_kind::timed_out, "The node did not take the lead in time; this one goes on.", {}, 0}));
+  if (moved) return over->done(std::nullopt);
+  over->done(rejection{rejection_kind::timed_out, "The node did not take the lead in time; this one goes on.", {}, 0});
 }
 
 // ---- equal states
 
-// Whoever leads asks for one piece after the other.
+// The leader asks for one piece after the other.
 void shard_host::compare_states() {
   const auto now = steady_clock::now();
   if (!replica_->is_ready_to_lead() || hand_over_ || now < compares_at_) return;
@@ -143,12 +145,12 @@ void shard_host::compare_states() {
   if (!odd && digests.size() > 1)
     telemetry::log(telemetry::level::error, "nodes have different data, and no majority of them has the same; restore a backup", {});
   for (const auto& name : odd.value_or(std::set<std::string>())) {
-    const auto nodes = read_nodes(*replica_->state().read());
+    const auto nodes = read_nodes(*replica_);
     const auto found = nodes.find(name);
     if (found == nodes.end()) continue;
     telemetry::log(telemetry::level::error, "a node has other data than the majority, and gets a copy of theirs", {{"node", name}});
     if (name != parts_.owner.node) {
-      (void)links_->send(name, renewal_channel, encode(renewal{found->second.replica}));
+      send(name, renewal_channel, encode(renewal{found->second.replica}));
     } else if (const auto heir = members_.any_heir(*replica_, now)) {
       return begin_hand_over(*heir, [this](const std::optional<rejection>& why) {
         if (!why) post([this] { renew({own_.replica}); });
@@ -198,6 +200,81 @@ void shard_host::renew(const renewal& r) {
   alone.unlock();
   if (!moved) return;
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
+}
+
+// ---- nodes without a replica
+
+shard_news shard_host::own_news() const {
+  const auto history = storage::find_history(replica_->state()).value_or("");
+  const auto now = replica_->state().read();
+  return {replica_->cluster(), replica_->agreement().status().term,
+          replica_->applied(), storage::next_sequence(*now),
+          own_.replica,        history,
+          replica_->who(),     read_nodes(*now),
+          read_drained(*now),  parts_.placement.replicas};
+}
+
+void shard_host::tell_news() {
+  if (parts_.placement.replicas == 0 || news_told_of_ == replica_->applied() || !replica_->is_ready_to_lead()) return;
+  const auto now = steady_clock::now();
+  if (now - news_told_at_ < news_every) return;
+  news_told_at_ = now;
+  news_told_of_ = replica_->applied();
+  const auto news = own_news();
+  for (const auto& [name, row] : news.nodes)
+    if (!has(news.who.voters, row.replica)) send(name, news_channel, encode(news));
+}
+
+void shard_host::tell_news_to(const std::string& node) {
+  if (parts_.placement.replicas != 0 && replica_->is_ready_to_lead()) send(node, news_channel, encode(own_news()));
+}
+
+void shard_host::on_news(shard_news news) {
+  if (cluster_id() != 0 && cluster_id() != news.cluster) return;
+  if (news_ && (news.term < news_->term || news.applied < news_->applied)) return;  // of a leader that was replaced
+  if (has_replica_ && has(news.who.voters, own_.replica)) return;
+  told_next_sequence_ = std::max(told_next_sequence_.load(), news.next_sequence);
+  {
+    const std::lock_guard lock(shown_mutex_);
+    told_history_ = news.history;
+  }
+  const bool has_other_nodes = news.nodes != shown_.nodes || news.drained != shown_.drained;
+  news_ = std::move(news);
+  news_came_at_ = steady_clock::now();
+  founding_.reset();
+  if (cluster_id() == 0) note_no_replica();
+  look_at_replica();
+  if (has_other_nodes) look_at_nodes();
+}
+
+// A read that has waited for news may go on in the replica here. So that counts only once it has come as far as any news.
+void shard_host::look_at_replica() {
+  if (noted_cluster_ != 0 && replica_->cluster() != 0) {
+    storage::remove_file(parts_.replica.directory / storage::no_replica_file_name);
+    noted_cluster_ = 0;
+  }
+  const bool votes = has(replica_->who().voters, own_.replica);
+  if (news_ && votes && replica_->applied() >= news_->applied) news_.reset();
+  const bool is_there = !news_ && (votes || (parts_.placement.replicas == 0 && noted_cluster_ == 0));
+  if (has_replica_ && !is_there)
+    told_next_sequence_ = std::max(told_next_sequence_.load(), storage::next_sequence(*replica_->state().read()));
+  has_replica_ = is_there;
+}
+
+// Without this note, nodes that start with nothing of the shard could take it for one that has never begun, and begin it again.
+void shard_host::note_no_replica() {
+  noted_cluster_ = cluster_id() != 0 || !news_ ? cluster_id() : news_->cluster;
+  storage::replace_file(parts_.replica.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");
+  has_replica_ = false;
+}
+
+bool shard_host::has_fresh_news() const {
+  return news_ && steady_clock::now() - news_came_at_ < news_are_old && replica_->agreement().status().as != role::leader;
+}
+
+std::string shard_host::told_history() const {
+  const std::lock_guard lock(shown_mutex_);
+  return told_history_;
 }
 
 }  // namespace crema::cluster

@@ -1,4 +1,4 @@
-// A replica's state for readers on any thread, who must not notice that a newer copy takes its place.
+// A replica's state for readers on any thread. They must not notice that a newer copy takes its place.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 
 namespace crema::cluster {
 
-/// Each reader holds a lock for as long as its snapshot lives; who replaces the state waits for that (replacing). A backup, which takes
+/// Each reader holds a lock for as long as its snapshot lives; replacing() waits for that. A backup, which takes
 /// long, is stopped instead.
 class shared_state final : public storage::store {
  public:
@@ -30,28 +30,21 @@ class shared_state final : public storage::store {
   void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     until_replaced(stop, [&](const std::stop_token& any) { now_().update_copy(directory, any); });
   }
-  storage::store_usage usage() const override {
-    const std::shared_lock lock(mutex_);
-    return now_().usage();
-  }
-  storage::shortage short_of() const noexcept override {
-    const std::shared_lock lock(mutex_);
-    return now_().short_of();
-  }
-  void make_room() noexcept override {
-    const std::shared_lock lock(mutex_);
-    now_().make_room();
-  }
-  storage::scrubbed scrub(storage::scrub_position& from, std::uint64_t bytes) const override {
-    const std::shared_lock lock(mutex_);
-    return now_().scrub(from, bytes);
-  }
-  void trim() noexcept override {
-    const std::shared_lock lock(mutex_);
-    now_().trim();
-  }
+  storage::store_usage usage() const override { return locked()->usage(); }
+  storage::shortage short_of() const noexcept override { return locked()->short_of(); }
+  void make_room() noexcept override { locked()->make_room(); }
+  storage::scrubbed scrub(storage::scrub_position& from, std::uint64_t bytes) const override { return locked()->scrub(from, bytes); }
+  void trim() noexcept override { locked()->trim(); }
 
  private:
+  // The present store, which is not replaced before the end of the expression.
+  struct locked_store {
+    std::shared_lock<std::shared_mutex> lock;
+    storage::store* present;
+    storage::store* operator->() const { return present; }
+  };
+  locked_store locked() const { return {std::shared_lock(mutex_), &now_()}; }
+
   template <class Work>
   void until_replaced(const std::stop_token& stop, Work work) const {
     const std::shared_lock lock(mutex_);
@@ -66,7 +59,7 @@ class shared_state final : public storage::store {
   mutable std::shared_mutex mutex_;
 };
 
-/// Who is to be woken when the state has come further.
+/// Subscribers that are woken when the state has come further.
 class state_listeners {
  public:
   std::unique_ptr<subscription> add(std::function<void()> wake);

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "behaviors/core/codec.hpp"
+#include "cluster/byte_layout.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {
@@ -15,19 +15,18 @@ using storage::table;
 
 constexpr std::string_view piece_key = "piece";
 
-// What a replica keeps about itself (replica_format.hpp, storage::state_place).
+// What a replica keeps about itself (replica.hpp, storage::state_place).
 bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key.starts_with("replica")); }
 
 std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
 
 }  // namespace
 
+void layout(auto& io, is<state_piece> auto& piece) { io(piece.number, piece.begin.where, piece.begin.key); }
+
 std::string put_piece(const state_piece& piece) {
-  std::string row, changes;
-  wire::put_varint(row, piece.number);
-  row.push_back(static_cast<char>(piece.begin.where));
-  wire::put_bytes(row, piece.begin.key);
-  storage::append_change(changes, {table::applied, piece_key, row});
+  std::string changes;
+  storage::append_change(changes, {table::applied, piece_key, encode(piece)});
   return changes;
 }
 
@@ -39,13 +38,7 @@ bool asks_for_digest(std::string_view changes) noexcept {
 
 state_piece read_piece(const storage::snapshot& state) {
   const auto row = state.get(table::applied, piece_key);
-  if (!row) return {1, {}};
-  wire::reader in(*row);
-  state_piece piece;
-  piece.number = in.varint();
-  piece.begin.where = static_cast<table>(in.byte());
-  piece.begin.key = in.bytes();
-  return piece;
+  return row ? decode<state_piece>(*row) : state_piece{1, {}};
 }
 
 hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece, std::uint64_t bytes) {

@@ -1,7 +1,7 @@
 // Whether all replicas have the same state: nothing else would show that a disk, memory or a fault of Crema's own has changed one of them.
 //
 // The leader writes a row that names a piece of the state. Each replica hashes that piece as it is at this very entry, and tells the others
-// the result. A majority is right. Who has something else begins anew with a copy of theirs. Then the next piece follows.
+// the result. A majority is right. A replica that has something else begins anew with a copy of theirs. Then the next piece follows.
 #pragma once
 
 #include <cstdint>

@@ -15,6 +15,8 @@
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <exception>
+#include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -155,5 +157,11 @@ struct engine {
     return at;
   }
 };
+
+/// The two ends of a file's connection (file_transfer.cpp). The sender opens the file at once, or throws storage_error.
+/// `name` and `done`: as of link_port::send_file(). Any thread may make one.
+std::shared_ptr<connection_user> make_file_sender(engine& e, const std::filesystem::path& file, std::string name,
+                                                  std::function<void(const std::string& error)> done);
+std::shared_ptr<connection_user> make_file_receiver(engine& e, std::string node);
 
 }  // namespace crema::cluster

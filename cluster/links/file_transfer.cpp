@@ -1,5 +1,5 @@
-#include "cluster/links/file_transfer.hpp"
-
+// A file on its way to another node, on a connection of its own. What has arrived is kept beside, as NAME.part, and the next attempt goes
+// on behind it, once both sides found the same digest of it.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "cluster/links/connection.hpp"
+#include "cluster/links/frame.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 

@@ -1,5 +1,5 @@
 // Who begins a cluster, where all nodes start with empty directories.
-#include "cluster/host/founding.hpp"
+#include "cluster/host/membership.hpp"
 
 #include <catch2/catch.hpp>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "cluster/host/leader_lease.hpp"
+#include "cluster/host/linearizable_reads.hpp"
 
 #include <catch2/catch.hpp>
 

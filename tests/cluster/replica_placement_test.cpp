@@ -1,4 +1,4 @@
-#include "cluster/host/replica_placement.hpp"
+#include "cluster/host/membership.hpp"
 
 #include <catch2/catch.hpp>
 #include <map>

@@ -114,7 +114,7 @@ TEST_CASE("shard reader: what is lost is asked again, at once of a new leader, a
 
   t.leader = "";
   const auto third = t.fetch(1);
-  t.pass(shard_calls::time_limit_ms - 1);
+  t.pass(shard_reader::time_limit_ms - 1);
   CHECK(*third == "waits");
   t.pass(1);
   CHECK(*third == "overloaded");

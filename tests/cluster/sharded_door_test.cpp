@@ -14,7 +14,7 @@ constexpr std::uint64_t rows_max = 8;
 
 struct three {
   fake::door shards[3];
-  sharded_door whole{{&shards[0], &shards[1], &shards[2]}, rows_max, 1};
+  sharded_door whole{{{&shards[0], &shards[1], &shards[2]}, rows_max, 1}};
 
   three() {  // 1 to 9, each where its number says
     for (std::uint64_t id = 1; id <= 9; ++id)

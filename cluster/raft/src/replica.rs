@@ -43,7 +43,7 @@ pub struct Replica {
     time_out: usize,
     time_out_of: (u64, StateRole),
     gives_way: bool,
-    /// So long it votes for nobody. It has just been started again, and may have forgotten a leader who relies on its word (leader_lease.hpp).
+    /// So long it votes for nobody. It has just been started again, and may have forgotten a leader who relies on its word (leader_lease).
     silent_ticks: usize,
     /// While raft-rs has the newest members of the log: those that are known to be committed.
     committed_members: Option<ProgressTracker>,

@@ -1,4 +1,4 @@
-#include "cluster/links/shared_links.hpp"
+#include "cluster/links/links.hpp"
 
 #include <catch2/catch.hpp>
 #include <fstream>
