@@ -94,7 +94,7 @@ void node::start() {
   p.shared->homes = p.given.homes;
   p.shared->references =
       std::make_shared<reference_data>(*p.given.system, p.settings, *p.given.time, *p.given.store, p.given.read_references);
-  p.count_outstanding();
+  p.shared->dispatcher.count_stored();
   p.journal->add_listener([&s = *p.shared](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!p.given.by_hand) p.journal->start();
   p.root = p.actors->spawn<root_supervisor>(*p.shared, p.given.sink, [&p](const std::string& why) { p.give_up(why); });
@@ -127,35 +127,6 @@ void node::stop() {
   p.actors.reset();
   p.journal->drop_queue();
   if (p.given.advise_store) p.given.advise_store({});
-}
-
-void node::parts::count_outstanding() {
-  const auto now = given.store->read();
-  for (const auto t : {storage::table::outbox, storage::table::timers}) {
-    const auto at = now->open(t);
-    for (bool there = at->seek({}); there; there = at->next()) {
-      wire::reader in(at->value());
-      const bool is_hold = in.byte() != 0;
-      storage::lane where;
-      bool compensating = is_hold;
-      if (t == storage::table::outbox) {
-        const auto ref = storage::parse_outbox_key(at->key());
-        where = ref.where;
-        if (is_hold) {
-          const auto step = storage::decode_hold(in.rest(), shared->types);
-          shared->holds.enter(step.subject, ref, {});
-          shared->undos.enter({ref, step.subject, step.undo ? std::string(step.undo.type().name) : "undo"});
-        } else {
-          const auto m = storage::decode_message(in, shared->types);
-          compensating = m.compensating && !storage::leaves_for(where);
-          if (compensating) shared->undos.enter({ref, m.to, std::string(m.payload.type().name)});
-        }
-      } else {
-        where.context = storage::decode_message(in, shared->types).to.context;
-      }
-      shared->dispatcher.count_stored(where, compensating);
-    }
-  }
 }
 
 void node::parts::give_up(const std::string& why) {
@@ -245,9 +216,7 @@ void node::parts::send(command_request r, answer_handler on_answer) {
     on_answer({std::move(*why), {}, false});
     return;
   }
-  auto d = std::make_shared<delivery>();
-  d->shared = shared.get();
-  d->kind = delivery_kind::request;
+  auto d = std::make_shared<delivery>(*shared, delivery_kind::request);
   d->creates = !r.id;
   d->to = {r.context, r.id ? *r.id : 0, {}};
   const auto& context = given.system->contexts[r.context];

@@ -171,9 +171,7 @@ void node::parts::replay_request(std::uint64_t id, const storage::dead_letter& l
     answer_all({std::move(*why), {}, false});
     return;
   }
-  auto d = std::make_shared<delivery>();
-  d->shared = shared.get();
-  d->kind = delivery_kind::request;
+  auto d = std::make_shared<delivery>(*shared, delivery_kind::request);
   d->to = letter.message.to;
   d->payload = letter.message.payload;
   d->creates = letter.creates;

@@ -68,7 +68,6 @@ struct node::parts {
   std::mutex letters_mutex;
   int metrics_refresh = 0;
 
-  void count_outstanding();
   void show_metrics();
   void give_up(const std::string& why);
   void prepare_faults();

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "actors/node_parts.hpp"
+#include "actors/runtime/inbox.hpp"
 #include "behaviors/core/json.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/layout.hpp"
@@ -60,7 +61,7 @@ std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, s
       there = at->seek(storage::after_prefix(storage::lane_prefix(where)));
       continue;
     }
-    if (ref.id.index != 0) {  // 0: a hold
+    if (!is_hold(ref)) {
       found.push_back(ref);
       ++of_this_lane;
     }
@@ -70,9 +71,7 @@ std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, s
 }
 
 stored_message_ptr decode(std::string_view bytes, const type_catalog& types) {
-  wire::reader in(bytes);
-  (void)in.byte();  // no hold
-  return std::make_shared<const storage::stored_message>(storage::decode_message(in, types));
+  return std::make_shared<const storage::stored_message>(decode_waiting(bytes, types));
 }
 
 // Who handles one after the other: an aggregate, or the receiver of notifications.

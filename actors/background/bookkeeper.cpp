@@ -27,8 +27,7 @@ caf::behavior bookkeeper::make_behavior() {
   // A weak handle: the listener must not keep a stopped bookkeeper alive.
   const auto self = caf::actor_cast<caf::actor_addr>(this);
   listener_ = shared_.journal.add_listener([self, &books = shared_.books](const committed_batch_ptr& b) {
-    if (!books.add(b)) return;
-    send_to(caf::actor_cast<caf::actor>(self), something_waits{});
+    if (books.add(b)) send_to(caf::actor_cast<caf::actor>(self), something_waits{});
   });
   send_to(this, read_journal_on{});
   return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { send_after(this, count_every, count_now{}); },
@@ -41,10 +40,7 @@ void bookkeeper::on_exit() {
 }
 
 void bookkeeper::read_journal() try {
-  if (count_from_journal()) {
-    send_to(this, read_journal_on{});
-    return;
-  }
+  if (count_from_journal()) return send_to(this, read_journal_on{});
   shared_.books.follow(shared_.time.wall());
   count();
 } catch (const std::exception& e) {
@@ -82,9 +78,8 @@ void bookkeeper::count() {
 void bookkeeper::write_down() {
   will_write_ = false;
   written_up_to_ = shared_.books.position();
-  append_request request;
+  append_request request{.deferrable = true};
   request.derived.meta.emplace_back(storage::books_key(), shared_.books.checkpoint());
-  request.deferrable = true;
   shared_.journal.append(std::move(request));
 }
 

@@ -8,15 +8,11 @@ constexpr std::int64_t send_again_after_ms = 200;
 constexpr milliseconds tick_busy{5}, tick_idle{100};
 
 delivery_ptr copy_of(const delivery& d) {
-  auto c = std::make_shared<delivery>();
-  c->shared = d.shared;
-  c->kind = d.kind;
+  auto c = std::make_shared<delivery>(*d.shared, d.kind);
   c->to = d.to;
   c->from = d.from;
   c->payload = d.payload;
-  c->causation = d.causation;
-  c->correlation = d.correlation;
-  c->trace = d.trace;
+  copy_origin(*c, d);
   c->compensating = d.compensating;
   c->deadline_ms = d.deadline_ms;
   c->sent_us = d.sent_us;
@@ -56,10 +52,7 @@ fault_keeper::pair_key fault_keeper::key_of(const delivery& d) {
 
 void fault_keeper::receive(detoured d) {
   const auto key = key_of(*d.what);
-  if (const auto at = lines_.find(key); at != lines_.end()) {
-    at->second.behind.push_back(std::move(d));
-    return;
-  }
+  if (const auto at = lines_.find(key); at != lines_.end()) return at->second.behind.push_back(std::move(d));
   if (const auto slow_one = to_be_overtaken_.find(link_of(*d.what)); slow_one != to_be_overtaken_.end()) {
     const auto overtaken = lines_.find(slow_one->second);
     to_be_overtaken_.erase(slow_one);
@@ -82,7 +75,7 @@ bool fault_keeper::held_up(detoured& d, line& at) {
     pass(std::move(d));
     return false;
   }
-  shared_.spans.mark_fault(name_of(*d.what), d.what->to, d.what->trace, hit->fault);
+  shared_.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
   at.fault = hit->fault;
   at.dropped = false;
   at.due_ms = now + hit->delay_ms;

@@ -51,7 +51,7 @@ caf::behavior housekeeper::make_behavior() {
 
 // In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.
 void housekeeper::forget_keys() {
-  append_request request;
+  append_request request{.deferrable = true};
   if (auto ages = shared_.ages.note(shared_.journal.durable()))
     request.derived.meta.emplace_back(storage::record_ages_key(), std::move(*ages));
   auto& forgotten = request.derived.idempotency_erase;
@@ -70,7 +70,6 @@ void housekeeper::forget_keys() {
   const keys_forgotten some{!forgotten.empty() && forgotten.size() * in_a_hurry >= looked_at};
   for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
   if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
-  request.deferrable = true;
   forgetting_ = shared_.journal.append_and_tell(std::move(request), this, some) != nullptr;
 }
 

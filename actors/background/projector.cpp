@@ -35,13 +35,9 @@ bool took_too_long(const std::exception& e) noexcept {
 
 }  // namespace
 
-projector::projector(caf::actor_config& cfg, services& shared, const context_declaration& context, std::uint64_t epoch,
+projector::projector(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
                      std::shared_ptr<projection_failures> failures)
-    : base_actor(cfg),
-      shared_(shared),
-      context_(context),
-      guard_{{context.index, storage::view_partition}, epoch},
-      failures_(std::move(failures)) {}
+    : base_actor(cfg), shared_(shared), context_(context), guard_(guard), failures_(std::move(failures)) {}
 
 caf::behavior projector::make_behavior() {
   // A weak handle: the listener must not keep a stopped projector alive.
@@ -56,12 +52,10 @@ caf::behavior projector::make_behavior() {
                 },
                 [this](round_passed) { rest(); }, [this](read_on) { work(); },
                 [this](look_whether_over) {
-                  if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms())) {
-                    send_after(this, look_at_stall_every, look_whether_over{});
-                  } else {
-                    stalled_by_ = 0;
-                    work();
-                  }
+                  if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms()))
+                    return send_after(this, look_at_stall_every, look_whether_over{});
+                  stalled_by_ = 0;
+                  work();
                 });
 }
 
@@ -163,30 +157,24 @@ void projector::record_shown(const storage::journal_record& r, bool failed) {
   auto own = r.trace;
   own.span_id = {};
   const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
-  shared_.spans.record(
+  shared_.record_span(
       {"view", what, context_.index, r.subject.id, own, r.trace.span_id, began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
 }
 
 void projector::write() {
   auto item = views_->take();
   if (!item) return;
-  append_request request;
-  request.guard = guard_;
-  request.derived = std::move(*item);
-  request.deferrable = true;
   writing_ = true;
-  if (!shared_.journal.append_and_tell(std::move(request), this, written{})) quit();
+  if (!shared_.journal.append_and_tell({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
 }
 
 // Under load one write covers the events of several commits: rows that change together are written together. An idle journal is
-// not waited for, and who has fallen behind does not rest.
+// not waited for, and a projector that has fallen behind does not rest.
 void projector::rest() {
   const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
   if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
     --rounds_left_;
-    append_request round;
-    round.deferrable = true;
-    if (!shared_.journal.append_and_tell(std::move(round), this, round_passed{})) quit();
+    if (!shared_.journal.append_and_tell({.deferrable = true}, this, round_passed{})) quit();
     return;
   }
   writing_ = false;

@@ -19,7 +19,7 @@ using projection_failures = std::map<std::uint64_t, std::uint32_t>;
 
 class projector : public base_actor {
  public:
-  projector(caf::actor_config& cfg, services& shared, const context_declaration& context, std::uint64_t epoch,
+  projector(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
             std::shared_ptr<projection_failures> failures);
 
   caf::behavior make_behavior() override;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/runtime/inbox.hpp"
 #include "storage/journal/journal_reader.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -32,7 +33,7 @@ caf::behavior timer_service::make_behavior() {
       [this](const stored_message_ptr& m) {
         if (loaded_ && m->ref.id.sequence <= read_up_to_) return;
         move_with_clock();
-        add(m, m->due_ms);
+        due_[{m->due_ms, m->ref.id}] = m;
         if (loaded_) fire_due();
       },
       [this](look) {
@@ -45,10 +46,8 @@ void timer_service::load() {
   const auto now = shared_.store.read();
   const auto at = now->open(storage::table::timers);
   for (bool there = at->seek({}); there; there = at->next()) {
-    wire::reader in(at->value());
-    (void)in.byte();
-    auto m = std::make_shared<storage::stored_message>(storage::decode_message(in, shared_.types));
-    if (m->ref.id.sequence <= read_up_to_) add(m, due_of(*now, *m));
+    const auto m = std::make_shared<storage::stored_message>(decode_waiting(at->value(), shared_.types));
+    if (m->ref.id.sequence <= read_up_to_) due_[{due_of(*now, *m), m->ref.id}] = m;
   }
 }
 
@@ -60,8 +59,6 @@ std::int64_t timer_service::due_of(const storage::snapshot& now, const storage::
   const auto ahead = record ? record->at.ms - now_ms : 0;
   return ahead > shared_.settings.clock_jump_min.count() ? m.due_ms - ahead : m.due_ms;
 }
-
-void timer_service::add(const stored_message_ptr& m, std::int64_t due_ms) { due_[{due_ms, m->ref.id}] = m; }
 
 // Their pauses do not change where the clock jumps.
 void timer_service::move_with_clock() {
@@ -80,20 +77,13 @@ void timer_service::fire_due() {
   while (!due_.empty() && due_.begin()->first.first <= now) {
     const auto m = due_.begin()->second;
     due_.erase(due_.begin());
-    storage::journal_record r;
-    r.partition = m->ref.where.partition;
-    r.at = shared_.record_time();
-    r.subject = m->to;
-    r.causation = m->causation;
-    r.correlation = m->correlation;
-    r.trace = m->trace;
-    r.compensating = m->compensating;
-    r.fired.emplace_back(m->due_ms, m->ref.id);
-    r.messages.push_back(*m);
-    r.messages.back().due_ms = 0;
-    append_request request;
-    request.record = std::make_shared<storage::journal_record>(std::move(r));
-    const auto written = shared_.journal.append(std::move(request));
+    const auto r = shared_.new_record(m->to);
+    r->partition = m->ref.where.partition;
+    copy_origin(*r, *m);
+    r->compensating = m->compensating;
+    r->fired.emplace_back(m->due_ms, m->ref.id);
+    r->messages.emplace_back(*m).due_ms = 0;
+    const auto written = shared_.journal.append({.record = r});
     if (!written) return;
     --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name
     if (m->compensating) shared_.dispatcher.compensated(m->ref);

@@ -19,7 +19,6 @@ class timer_service : public base_actor {
  private:
   void load();
   std::int64_t due_of(const storage::snapshot& now, const storage::stored_message& m) const;
-  void add(const stored_message_ptr& m, std::int64_t due_ms);
   void move_with_clock();
   void fire_due();
   void arm();

@@ -36,10 +36,7 @@ void active_entities::deliver(delivery_ptr d) {
   const auto at = activate(d->to.id, d->to.key);
   touch(at);
   auto& s = *at;
-  if (s.state == slot_state::active) {
-    hand_over(s, std::move(d));
-    return;
-  }
+  if (s.state == slot_state::active) return hand_over(s, std::move(d));
   // Messages that come back from a failed aggregate and newer ones meet here: by their place in the log, each sender's order holds.
   const auto comes_after_it = [&](const delivery_ptr& other) {
     return d->kind == delivery_kind::message && other->kind == delivery_kind::message && d->ref.id < other->ref.id;
@@ -92,12 +89,6 @@ void active_entities::touch(place p) {
   if (now - p->used_ms > shared_.settings.restart_period.count()) p->failures = 0;
   p->used_ms = now;
   to_the_back(p);
-}
-
-void active_entities::forget(place p) {
-  if (!ids_by_key_.empty()) ids_by_key_.erase(p->key);
-  slots_.erase(p->id);
-  by_use_.erase(p);
 }
 
 void active_entities::count_active() {
@@ -165,28 +156,28 @@ bool active_entities::is_idle(const slot& s) const {
   return last == 0 || last < shared_.journal.durable();
 }
 
-// Most aggregates are never needed again. One that has come back once will probably do so again.
-void active_entities::passivate(place p) {
+void active_entities::passivate_or_requeue(place p) {
+  if (!is_idle(*p)) return touch(p);
+  // Most aggregates are never needed again. One that has come back once will probably do so again.
   if (auto state = std::exchange(p->by.gauge->state, {}); state.has_returned && make_room_in(cached_))
     cached_.emplace(p->id, std::move(state));
   if (pooled_.size() < pooled_max)
     pooled_.push_back(std::move(p->by));
   else
     send_to(p->by.handle, retire{});
-  forget(p);
+  if (!ids_by_key_.empty()) ids_by_key_.erase(p->key);
+  slots_.erase(p->id);
+  by_use_.erase(p);
 }
 
-// The front of by_use_ is the longest unused; who cannot be passivated yet goes to the back.
+// The front of by_use_ is the longest unused.
 void active_entities::sweep() {
   const auto now = shared_.time.steady_ms();
   while (!by_use_.empty()) {
     const auto longest_unused = by_use_.begin();
     const auto may_stay = too_many_active() ? unused_under_pressure : shared_.settings.idle;
     if (longest_unused->state != slot_state::active || longest_unused->used_ms > now - may_stay.count()) break;
-    if (is_idle(*longest_unused))
-      passivate(longest_unused);
-    else
-      touch(longest_unused);
+    passivate_or_requeue(longest_unused);
   }
   count_active();
   if (by_use_.empty()) cached_ = decltype(cached_)();
@@ -194,13 +185,7 @@ void active_entities::sweep() {
 
 // Two for each that is activated: the number shrinks even if some cannot be passivated.
 void active_entities::make_room() {
-  for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) {
-    const auto longest_unused = by_use_.begin();
-    if (is_idle(*longest_unused))
-      passivate(longest_unused);
-    else
-      touch(longest_unused);
-  }
+  for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
 }
 
 }  // namespace crema::actors

@@ -66,31 +66,29 @@ class active_entities {
     }
   };
   using place = std::list<slot>::iterator;
+  using id_map = boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>;
 
   place activate(std::uint64_t id, const std::string& key);
   void start(slot& s);
   void hand_over(slot& s, delivery_ptr d);
   void touch(place p);
   void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
-  void forget(place p);
   void count_active();
   template <class Map>
   bool make_room_in(Map& cache) const;
   bool too_many_active() const;
   bool is_idle(const slot& s) const;
-  void passivate(place p);
+  void passivate_or_requeue(place p);
   void make_room();
 
   base_actor& owner_;
   services& shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::list<slot> by_use_;                                 // least recently used first
-  boost::unordered_flat_map<std::uint64_t, place> slots_;  // by number
-  boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>
-      ids_by_key_;  // of active ones whose key may not be in the index yet
-  boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>
-      stored_ids_;                                                    // as the index had them; a key keeps its number
+  std::list<slot> by_use_;                                            // least recently used first
+  boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
+  id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
+  id_map stored_ids_;                                                 // as the index had them; a key keeps its number
   boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
   std::int64_t counted_ = 0;                                          // slots, as the node's figures have them
   std::vector<worker> pooled_;

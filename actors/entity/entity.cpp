@@ -24,7 +24,8 @@ entity::entity(caf::actor_config& cfg, services& shared, identity who, caf::acto
 caf::behavior entity::make_behavior() {
   return handle(
       [this](become_aggregate& m) {
-        become(m);
+        who_.id = m.id;
+        who_.key = std::move(m.key);
         receive(std::move(m.first));
         show_progress();
       },
@@ -36,8 +37,8 @@ caf::behavior entity::make_behavior() {
         on_reply(*r);
         show_progress();
       },
-      [this](const seen_elsewhere_ptr& seen) {
-        on_seen(*seen);
+      [this](const seen_elsewhere& seen) {
+        on_seen(seen);
         show_progress();
       },
       [this](go_on) { go_on_with_slowed(); }, [this](const caught_up& c) { on_caught_up(c.why_not); },
@@ -49,11 +50,12 @@ caf::behavior entity::make_behavior() {
 
 void entity::on_exit() {
   // A caller whose chain was cut half-way is told so: its partners' steps undo themselves, and asking again might overtake that.
-  if (chain_ && chain_->cause && !must_arrive(*chain_->cause))
-    shared_.dispatcher.refuse(
-        *chain_->cause, rejection::failed("The '" + declaration().name +
-                                          "' that handled the request was restarted; what others did for the request is being undone."));
-  if (chain_ && chain_->cause) record_handled(*chain_->cause, true, "restarted");
+  if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
+    const auto why =
+        "The '" + declaration().name + "' that handled the request was restarted; what others did for the request is being undone.";
+    if (!must_arrive(*cause)) shared_.dispatcher.refuse(*cause, rejection::failed(why));
+    record_handled(*cause, true, "restarted");
+  }
   chain_.reset();
   obstacle_.reset();
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
@@ -84,11 +86,6 @@ void entity::handle_backlog() {
   }
 }
 
-void entity::become(become_aggregate& next) {
-  who_.id = next.id;
-  who_.key = std::move(next.key);
-}
-
 void entity::show_progress() {
   if (!busy_ && !ending_ && backlog() == 0) who_.gauge->finished.store(taken_, std::memory_order_release);
 }
@@ -113,7 +110,7 @@ void entity::load() {
 
 void entity::begin(delivery_ptr d) {
   own_span_ = d->trace;
-  own_span_.span_id = span_recorder::new_id(random_);
+  own_span_.span_id = new_span_id(random_);
   began_us_ = shared_.time.steady_us();
   record_wait(*d);
   if (!state_.fields) {
@@ -121,28 +118,25 @@ void entity::begin(delivery_ptr d) {
       load();
     } catch (const std::exception& e) {
       record_handled(*d, true, "its state cannot be read");
-      report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
-      return;
+      return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
     }
   }
   if (shared_.faults.watching() && struck(d)) return;
   const auto& s = shared_.settings_of(declaration().index);
-  const bool answers_somebody = d->kind == delivery_kind::request || d->kind == delivery_kind::ask;
-  if (answers_somebody && s.slow_max.count() > 0) {
-    busy_ = true;
-    make_obstacle().slowed = std::move(d);
-    send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
-    return;
-  }
-  decide_and_act(std::move(d), nullptr);
+  if (must_arrive(*d) || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
+  hold_back(std::move(d));
+  send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
+}
+
+void entity::hold_back(delivery_ptr d) {
+  busy_ = true;
+  make_obstacle().slowed = std::move(d);
 }
 
 void entity::go_on_with_slowed() {
   auto& h = make_obstacle();
-  if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms())) {
-    send_after(this, look_whether_over_every, go_on{});
-    return;
-  }
+  if (h.hung_by != 0 && shared_.faults.lasts(h.hung_by, shared_.time.steady_ms()))
+    return send_after(this, look_whether_over_every, go_on{});
   h.hung_by = 0;
   if (h.slowed) decide_and_act(std::exchange(h.slowed, nullptr), nullptr);
   handle_backlog();
@@ -150,8 +144,7 @@ void entity::go_on_with_slowed() {
 }
 
 void entity::await_reference_data(delivery_ptr d) {
-  busy_ = true;
-  make_obstacle().slowed = std::move(d);
+  hold_back(std::move(d));
   shared_.references->renew([self = caf::actor_cast<caf::actor_addr>(this)](std::optional<rejection> why) {
     send_to(caf::actor_cast<caf::actor>(self), caught_up{std::move(why)});
   });
@@ -175,7 +168,7 @@ void entity::on_caught_up(const std::optional<rejection>& why_not) {
 bool entity::struck(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
-  shared_.spans.mark_fault(name_of(*d), d->to, own_span_, hit->fault);
+  shared_.mark_fault(command_name(d->payload), d->to, own_span_, hit->fault);
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
@@ -191,8 +184,7 @@ bool entity::struck(delivery_ptr& d) {
       d.reset();
       break;
     default:
-      busy_ = true;
-      make_obstacle().slowed = std::move(d);
+      hold_back(std::move(d));
       obstacle_->hung_by = hit->kind == fault_kind::hang ? hit->fault : 0;
       send_after(this, obstacle_->hung_by != 0 ? look_whether_over_every : milliseconds(hit->delay_ms), go_on{});
   }
@@ -209,8 +201,7 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
     return rejection{rejection_kind::stale,
                      "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
                          "\". Read it again, then decide.",
-                     {},
-                     0};
+                     {}};
   if (const auto* f = changed_since(d.read_only, state_.fields.data()))
     return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
                                                         "' cannot be changed so, and what was sent is not its present value: leave " +
@@ -223,13 +214,9 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
   if (!so_far) {
     if (auto why = precondition(*d)) {
       record_handled(*d, is_trouble(why->kind), name_of(why->kind));
-      refuse(d, std::move(*why));
-      return;
+      return refuse(d, std::move(*why));
     }
-    if (d->kind == delivery_kind::undo && !d->payload) {
-      consume_message(d);
-      return;
-    }
+    if (d->kind == delivery_kind::undo && !d->payload) return answer_unchanged(d, {});  // there is only its hold to consume
   }
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
@@ -269,17 +256,18 @@ void entity::record_wait(const delivery& d) {
   if (d.attempts > 0 || d.returns > 0) return;
   auto own = d.trace;
   own.span_id = {};
-  shared_.spans.record({"wait", name_of(d), declaration().index, who_.id, own, d.trace.span_id, d.sent_us, began_us_});
+  shared_.record_span({"wait", command_name(d.payload), declaration().index, who_.id, own, d.trace.span_id, d.sent_us, began_us_});
 }
 
 void entity::record_handled(const delivery& d, bool failed, std::string_view note) {
-  shared_.spans.record({"handle", name_of(d), declaration().index, who_.id, own_span_, d.trace.span_id, began_us_, 0, failed, note});
+  shared_.record_span(
+      {"handle", command_name(d.payload), declaration().index, who_.id, own_span_, d.trace.span_id, began_us_, 0, failed, note});
 }
 
 void entity::record_answered(const delivery& asker, const question& q, bool failed, std::string_view note) {
   auto own = asker.trace;
   own.span_id = q.span_id;
-  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note});
+  shared_.record_span({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note});
 }
 
 }  // namespace crema::actors

@@ -98,14 +98,22 @@ class entity : public base_actor {
     std::list<delivery_ptr> backlog;  // behind that or a chain, in order
   };
 
-  // entity.cpp: one message at a time
-  void become(become_aggregate& next);
+  // What an aggregate of another shard is, for an ask that only reads.
+  struct seen_elsewhere {
+    std::uint64_t ask = 0;
+    storage::address partner;
+    value command;
+    result<std::optional<stored_row>> row;
+  };
+
+  // One message at a time
   void show_progress();
   void load();
   void receive(delivery_ptr d);
   void handle_backlog();
   void begin(delivery_ptr d);
   bool struck(delivery_ptr& d);
+  void hold_back(delivery_ptr d);
   void go_on_with_slowed();
   std::optional<rejection> precondition(const delivery& d) const;
   void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up = false);
@@ -116,25 +124,23 @@ class entity : public base_actor {
   void record_handled(const delivery& d, bool failed, std::string_view note = {});
   void record_answered(const delivery& asker, const question& q, bool failed, std::string_view note = {});
 
-  // entity_chain.cpp
+  // Asking partners
   void send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way);
   bool ask_elsewhere(const delivery& asked, const ask_declaration& declared);
   void on_seen(const seen_elsewhere& seen);
   void on_reply(ask_reply& r);
   void fail_chain(chain& c, const rejection& why);
 
-  // entity_record.cpp
+  // Recording, and what follows from it
   bool record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at);  // false: refused, an outbox is full
   std::optional<rejection> no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const;
   void record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   void answer_unchanged(const delivery_ptr& d, const outcome& o);
-  void consume_message(const delivery_ptr& d);
   void refuse(const delivery_ptr& d, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
-  bool append(append_request&& request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written);
+  std::shared_ptr<const storage::journal_record> append(append_request&& request, delivery& d);
   std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
-  void add_rows(append_request& request, const value& next, std::uint64_t next_version) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
 
@@ -148,7 +154,7 @@ class entity : public base_actor {
   bool exists() const noexcept { return state_.version > 0 && !state_.archived; }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 
-  // Bytes count here: there is one of these for each awake aggregate.
+  // Bytes count here: there is one of these for each active aggregate.
   services& shared_;
   identity who_;
   const caf::actor supervisor_;

@@ -20,9 +20,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (declared == nullptr)
       throw std::logic_error("the declaration of '" + own.name + "' does not say that it asks for this: .asks<" + std::string(command) +
                              ">()");
-    auto a = std::make_shared<delivery>();
-    a->shared = &shared_;
-    a->kind = delivery_kind::ask;
+    auto a = std::make_shared<delivery>(shared_, delivery_kind::ask);
     a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
@@ -31,7 +29,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->causation = d->causation;
     a->correlation = d->correlation;
     a->trace = own_span_;
-    a->trace.span_id = span_recorder::new_id(random_);
+    a->trace.span_id = new_span_id(random_);
     a->compensating = d->compensating;
     a->deadline_ms = now_us / 1000 + shared_.settings.ask_time_limit.count();
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
@@ -39,14 +37,10 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     a->ask = ++asks_;
     c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
-    if (may_be_elsewhere && ask_elsewhere(*a, *declared)) {
+    if (may_be_elsewhere && ask_elsewhere(*a, *declared))
       a->acknowledged = true;  // it goes to nobody
-      continue;
-    }
-    if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
-      send_to(bulkhead, delivery_ptr(std::move(a)));
     else
-      shared_.dispatcher.deliver(std::move(a));
+      shared_.dispatcher.deliver_by_bulkhead(std::move(a));
   }
   c.if_refused = std::move(o.if_refused);
   c.cause = std::move(d);
@@ -64,25 +58,22 @@ bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declare
   const auto self = caf::actor_cast<caf::actor_addr>(this);  // weak: nobody waits for the answer where this actor ends
   shared_.read({false, receiver.index}, asked.to.id,
                [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
-                 send_to(
-                     caf::actor_cast<caf::actor>(self),
-                     seen_elsewhere_ptr(std::make_shared<seen_elsewhere>(seen_elsewhere{ask, to.context, to.id, command, std::move(row)})));
+                 send_to(caf::actor_cast<caf::actor>(self), seen_elsewhere{ask, to, command, std::move(row)});
                });
   return true;
 }
 
 // Its rules decide here: they are the same, and record nothing.
 void entity::on_seen(const seen_elsewhere& seen) {
-  ask_reply r;
-  r.ask = seen.ask;
-  const auto& context = shared_.system.contexts[seen.context];
+  ask_reply r{.ask = seen.ask};
+  const auto& context = shared_.system.contexts[seen.partner.context];
   if (!seen.row) {
     r.refused = seen.row.why();
   } else {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
     reference_data::reading references(*shared_.references);
-    const auto g = shared_.circumstances(seen.id, row.has_value(), {}, references);
+    const auto g = shared_.circumstances(seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (!decided)
       r.refused = std::move(decided.why());
@@ -105,8 +96,7 @@ void entity::on_reply(ask_reply& r) {
     const auto failed = std::move(chain_);
     busy_ = false;
     fail_chain(*failed, *r.refused);
-    handle_backlog();
-    return;
+    return handle_backlog();
   }
   *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
   if (r.ticket) chain_->held.push_back(r.ticket);
@@ -125,14 +115,8 @@ void entity::fail_chain(chain& c, const rejection& why) {
   // What must arrive is not consumed by a partner's failure: it comes again, and where that does not help, it is a dead letter. A partner
   // that is switched off or full says nothing about the message.
   const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded;
-  if (must_arrive(*c.cause) && (out_of_reach || why.kind == rejection_kind::timed_out || why.kind == rejection_kind::failed)) {
-    report_failure(std::move(c.cause), why.detail, !out_of_reach);
-    return;
-  }
-  if (c.if_refused.empty()) {
-    refuse(c.cause, why);
-    return;
-  }
+  if (must_arrive(*c.cause) && is_trouble(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
+  if (c.if_refused.empty()) return refuse(c.cause, why);
   try {
     record_refused_chain(c.cause, std::move(c.if_refused), why);
   } catch (const std::exception& e) {

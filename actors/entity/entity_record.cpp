@@ -47,7 +47,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
       if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
       if (p.to) to.id = p.to(event.data(), meta).value_or(who_.id);
       auto where = shared_.lane_of(to);
-      // Who is told by the sender's own number lives with him.
+      // A receiver with the sender's own number lives in the same shard.
       if (const auto in = shared_.settings.place; in.shards > 1 && (p.to || receiver.key_of))
         if (const auto shard = shared_.shard_of(to, command); shard != in.shard) where = storage::lane_to_shard(to.context, shard);
       add(std::move(to), where, std::move(command));
@@ -61,41 +61,36 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
   for (const auto& t : o.timers) add(self(), who_.guard.where, t.command).due_ms = shared_.time.wall().ms + t.after.count();
 }
 
-void entity::add_rows(append_request& request, const value& next, std::uint64_t next_version) const {
-  storage::derive_rows(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived}, next,
-                       next_version);
-}
-
-// Captures the delivery: where the append is refused, the delivery comes back and is handled by whoever follows.
+// Captures the delivery: where the append is refused, the delivery comes back and a successor handles it.
 void entity::release_answer(append_request& request, const delivery_ptr& d) {
   if (d->kind != delivery_kind::request) return;
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(),
                                 resource = stored_row{who_.id, state_.version, state_.fields}] {
     auto own = handling;
     own.span_id = {};
-    this_node->spans.record({"commit", name_of(*d), d->to.context, d->to.id, own, handling.span_id, appended_us});
+    this_node->record_span({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
     this_node->dispatcher.acknowledge(*d);
     if (d->on_answer) d->on_answer({std::nullopt, resource, false});
   });
 }
 
-// Appends; then this actor's own figures and the others follow. False: refused, nothing happened, and this actor is about to end.
-bool entity::append(append_request&& request, const delivery_ptr& d, std::shared_ptr<const storage::journal_record>& written) {
+// Appends; then this actor's own figures and the others follow. Null: refused, nothing happened, and this actor is about to end.
+std::shared_ptr<const storage::journal_record> entity::append(append_request&& request, delivery& d) {
   request.guard = who_.guard;
-  request.deferrable = d->kind != delivery_kind::request;  // an ask's step waits for its asker's record
+  request.deferrable = d.kind != delivery_kind::request;  // an ask's step waits for its asker's record
   const bool consumes = request.record && !request.record->consumed.empty();
-  shared_.contexts[declaration().index].recorded.add(who_.id);  // first: who activates it later looks for its row
-  written = shared_.journal.append(std::move(request));
+  shared_.contexts[declaration().index].recorded.add(who_.id);  // first: its next activation looks for its row
+  auto written = shared_.journal.append(std::move(request));
   if (!written) {
     ending_ = true;
     quit();
-    return false;
+    return nullptr;
   }
-  d->recorded = true;
+  d.recorded = true;
   who_.gauge->last_appended.store(std::max(last_appended(), written->sequence), std::memory_order_relaxed);
-  if (d->kind == delivery_kind::undo) shared_.holds.leave(self(), d->ref);
-  if (d->compensating && consumes) shared_.dispatcher.compensated(d->ref);
-  return true;
+  if (d.kind == delivery_kind::undo) shared_.holds.leave(self(), d.ref);
+  if (d.compensating && consumes) shared_.dispatcher.compensated(d.ref);
+  return written;
 }
 
 value entity::folded(const outcome& o) const {
@@ -104,7 +99,7 @@ value entity::folded(const outcome& o) const {
   return {*declaration().state, std::move(next)};
 }
 
-// Only who asks for more can be told to wait: what must arrive is taken, whatever it adds.
+// Only requests and asks can be told to wait: what must arrive is taken, whatever it adds.
 std::optional<rejection> entity::no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const {
   if (d.acknowledged || must_arrive(d) || d.compensating) return std::nullopt;
   for (const auto& m : messages)
@@ -119,8 +114,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     return true;
   }
   auto next = folded(o);
-  append_request request;
-  request.record = make_record(*d, at);
+  append_request request{.record = make_record(*d, at)};
   auto& r = *request.record;
   r.previous = state_.last_sequence;
   r.version = state_.version + o.events.size();
@@ -142,24 +136,22 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     r.messages.clear();
   }
   r.idempotency = d->idempotency;
-  add_rows(request, next, r.version);
+  storage::derive_rows(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived}, next,
+                       r.version);
 
   state_.fields = std::move(next);
   state_.version = r.version;
   if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->invalidate(); });
   release_answer(request, d);
-  std::shared_ptr<const storage::journal_record> written;
-  if (!append(std::move(request), d, written)) return true;
+  const auto written = append(std::move(request), *d);
+  if (!written) return true;
   state_.archived = declaration().archived && declaration().archived(state_.fields.data());
   state_.last_sequence = written->sequence;
   for (const auto& t : held) t->confirm();
   if (d->kind == delivery_kind::ask) {
     shared_.holds.enter(written->subject, written->hold_ref(), d->from);
     depend_on_own_records(*d);
-    ask_reply answer;
-    answer.answer = o.answer ? o.answer : written->events.front();
-    answer.ticket = std::make_shared<hold_ticket>(shared_, written);
-    shared_.dispatcher.reply(*d, std::move(answer));
+    shared_.dispatcher.reply(*d, o.answer ? o.answer : written->events.front(), std::make_shared<hold_ticket>(shared_, written));
   } else if (d->kind != delivery_kind::request) {
     shared_.dispatcher.acknowledge(*d);
   }
@@ -175,31 +167,22 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
     record(d, o, {}, shared_.record_time());
     return;
   }
-  auto history = std::make_shared<delivery>();  // it stands in for a caller who gets the refusal instead
+  auto history = std::make_shared<delivery>(shared_, delivery_kind::request);  // it stands in for a caller who gets the refusal instead
   history->acknowledged = true;
-  history->kind = delivery_kind::request;
   history->to = d->to;
-  history->causation = d->causation;
-  history->correlation = d->correlation;
-  history->trace = d->trace;
+  copy_origin(*history, *d);
   record(history, o, {}, shared_.record_time());
   refuse(d, std::move(why));
 }
 
 // Success without a change: a command that came twice. A message is consumed by it, a caller's key is kept with the answer.
 void entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
-  const bool answers_somebody = d->kind == delivery_kind::request || d->kind == delivery_kind::ask;
-  if (answers_somebody && shared_.holds.any(self())) {
-    refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
-                                    " may still be taken back; ask again."));
-    return;
-  }
+  if (!must_arrive(*d) && shared_.holds.any(self()))
+    return refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
+                                           " may still be taken back; ask again."));
   if (d->kind == delivery_kind::ask) {
     depend_on_own_records(*d);
-    ask_reply answer;
-    answer.answer = o.answer;
-    shared_.dispatcher.reply(*d, std::move(answer));
-    return;
+    return shared_.dispatcher.reply(*d, o.answer);
   }
   append_request request;
   const bool keep_answer = d->idempotency && exists();
@@ -210,13 +193,11 @@ void entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
     storage::derive_same_row(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived});
   }
   release_answer(request, d);
-  std::shared_ptr<const storage::journal_record> written;
-  if (!append(std::move(request), d, written)) return;
+  const auto written = append(std::move(request), *d);
+  if (!written) return;
   if (keep_answer) state_.last_sequence = written->sequence;
   if (d->kind != delivery_kind::request) shared_.dispatcher.acknowledge(*d);
 }
-
-void entity::consume_message(const delivery_ptr& d) { answer_unchanged(d, {}); }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {
   if (must_arrive(*d)) {
@@ -225,8 +206,7 @@ void entity::refuse(const delivery_ptr& d, rejection why) {
                    {{"receiver", declaration().name + "/" + std::to_string(who_.id)},
                     {"message", std::string(d->payload.type().name)},
                     {"reason", why.detail}});
-    consume_message(d);
-    return;
+    return answer_unchanged(d, {});  // consumes it
   }
   depend_on_own_records(*d);
   shared_.dispatcher.refuse(*d, std::move(why));

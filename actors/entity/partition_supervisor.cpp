@@ -23,6 +23,25 @@ struct undo_again {
   storage::outbox_ref ref;
 };
 
+storage::dead_letter dead_letter_of(const delivery& d, const std::string& error, storage::lane where, timestamp at) {
+  storage::dead_letter letter{{}, error, d.attempts, at};
+  auto& m = letter.message;
+  m.ref.where = where;
+  m.to = d.to;
+  m.from = d.from;
+  copy_origin(m, d);
+  m.compensating = d.compensating;
+  m.payload = d.payload;
+  if (d.kind == delivery_kind::ask) letter.was = storage::letter_kind::ask;
+  if (d.kind == delivery_kind::request) {
+    letter.was = storage::letter_kind::request;
+    letter.creates = d.creates;
+    letter.expected_version = d.expected_version;
+    letter.idempotency = d.idempotency;
+  }
+  return letter;
+}
+
 }  // namespace
 
 partition_supervisor::partition_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard)
@@ -103,9 +122,7 @@ void partition_supervisor::forward_from_disk(delivery_ptr d) {
 }
 
 void partition_supervisor::go_live() {
-  auto stashed = std::move(stash_);
-  stash_.clear();
-  for (auto& d : stashed) {
+  for (auto& d : std::exchange(stash_, {})) {
     if (d->kind == delivery_kind::message && inbox_.was_read(d->ref))
       shared_.dispatcher.acknowledge(*d);
     else
@@ -136,9 +153,7 @@ bool partition_supervisor::admit_requests() {
 
 // Of what was stashed, in its order.
 void partition_supervisor::unstash(std::initializer_list<delivery_kind> kinds) {
-  auto stashed = std::move(stash_);
-  stash_.clear();
-  for (auto& d : stashed) {
+  for (auto& d : std::exchange(stash_, {})) {
     if (std::find(kinds.begin(), kinds.end(), d->kind) != kinds.end())
       forward(std::move(d));
     else
@@ -157,16 +172,11 @@ bool partition_supervisor::came_before(const delivery& d) {
 }
 
 void partition_supervisor::receive(delivery_ptr d) {
-  if (d->may_come_twice && d->epoch == 0 && came_before(*d)) {
-    shared_.dispatcher.acknowledge(*d);
-    return;
-  }
+  if (d->may_come_twice && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
   const bool returned_from_here = d->epoch == guard_.epoch;
-  if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence) {
-    shared_.dispatcher.acknowledge(
-        *d);  // a predecessor read it from disk and so does this one: an earlier run's step is in nobody's memory
-    return;
-  }
+  // A predecessor read it from disk and so does this one: an earlier run's step is in nobody's memory.
+  if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
+    return shared_.dispatcher.acknowledge(*d);
   if (d->kind != delivery_kind::message && !admits_requests_) {
     stash_.push_back(std::move(d));
   } else if (d->kind != delivery_kind::message || returned_from_here) {
@@ -200,14 +210,12 @@ void partition_supervisor::forward(delivery_ptr d) {
     return give_up(std::move(d), std::string("who has the key cannot be read: ") + e.what());
   }
   const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
-  if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id)) {
-    shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
-    return;
-  }
+  if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id))
+    return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
   d->to.id = id;
   d->epoch = guard_.epoch;
   // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.
-  if (d->kind == delivery_kind::message || d->kind == delivery_kind::undo) d->returns = std::min<std::uint8_t>(d->returns, 1);
+  if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
   entities_.deliver(std::move(d));
 }
 
@@ -218,7 +226,7 @@ void partition_supervisor::on_handler_failed(handler_failed& m) {
   auto& d = *m.with;
   telemetry::log(telemetry::level::warn, "a handler failed",
                  {{"aggregate", context_.name + "/" + std::to_string(m.id)},
-                  {"message", d.payload ? std::string(d.payload.type().name) : "undo"},
+                  {"message", std::string(command_name(d.payload))},
                   {"error", m.error},
                   {"attempt", std::to_string(d.attempts + 1)}});
   if (m.counts) ++d.attempts;
@@ -250,7 +258,7 @@ void partition_supervisor::undo_later(delivery_ptr d, const std::string& error) 
   shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
   telemetry::log(telemetry::level::error, "an undo fails and is tried again later; see: crema supervisors",
                  {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
-                  {"undo", std::string(name_of(*d))},
+                  {"undo", std::string(command_name(d->payload))},
                   {"attempts", std::to_string(d->attempts)},
                   {"wait_ms", std::to_string(wait.count())}});
   send_after(this, wait, undo_again{d->ref});
@@ -262,78 +270,28 @@ void partition_supervisor::restart_later(std::uint64_t id) {
   ++shared_.contexts[context_.index].restarts;
   const auto& s = shared_.settings;
   const auto wait = restart_policy::backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
-  append_request barrier;
   const auto self = caf::actor_cast<caf::actor>(this);
-  barrier.on_durable.push_back([self, wait, id] { send_after(self, wait, restart_now{id}); });
-  shared_.journal.append(std::move(barrier));
+  shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
 }
-
-namespace {
-
-storage::letter_kind letter_kind_of(delivery_kind k) noexcept {
-  switch (k) {
-    case delivery_kind::request: return storage::letter_kind::request;
-    case delivery_kind::ask: return storage::letter_kind::ask;
-    case delivery_kind::message:
-    case delivery_kind::undo: break;
-  }
-  return storage::letter_kind::message;
-}
-
-storage::journal_record dead_letter_record(const delivery& d, const std::string& error, storage::lane where, timestamp at) {
-  storage::dead_letter letter;
-  auto& m = letter.message;
-  m.ref.where = where;
-  m.to = d.to;
-  m.from = d.from;
-  m.causation = d.causation;
-  m.correlation = d.correlation;
-  m.trace = d.trace;
-  m.compensating = d.compensating;
-  m.payload = d.payload;
-  letter.error = error;
-  letter.attempts = d.attempts;
-  letter.at = at;
-  letter.was = letter_kind_of(d.kind);
-  if (d.kind == delivery_kind::request) {
-    letter.creates = d.creates;
-    letter.expected_version = d.expected_version;
-    letter.idempotency = d.idempotency;
-  }
-
-  storage::journal_record r;
-  r.partition = where.partition;
-  r.at = at;
-  r.subject = d.to;
-  r.causation = d.causation;
-  r.correlation = d.correlation;
-  r.trace = d.trace;
-  r.dead_lettered = std::move(letter);
-  if (d.replays != 0) r.dead_letters_removed.push_back(d.replays);
-  if (d.kind == delivery_kind::message) r.consumed.push_back(d.ref);
-  return r;
-}
-
-}  // namespace
 
 // The message is kept for people to see; its asker gets an answer.
 void partition_supervisor::dead_letter(delivery& d, const std::string& error) {
   ++shared_.contexts[context_.index].dead_letters;
-  append_request request;
-  request.guard = guard_;
-  request.record = std::make_shared<storage::journal_record>(dead_letter_record(d, error, guard_.where, shared_.record_time()));
-  const auto written = shared_.journal.append(std::move(request));
+  const auto r = shared_.new_record(d.to);
+  r->partition = guard_.where.partition;
+  copy_origin(*r, d);
+  r->dead_lettered = dead_letter_of(d, error, guard_.where, r->at);
+  if (d.replays != 0) r->dead_letters_removed.push_back(d.replays);
+  if (d.kind == delivery_kind::message) r->consumed.push_back(d.ref);
+  const auto written = shared_.journal.append({.guard = guard_, .record = r});
   telemetry::log(telemetry::level::error, "a message failed too often and went to the dead letters; see: crema deadletters list",
                  {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
                   {"error", error},
                   {"id", std::to_string(written ? written->sequence : 0)}});
   if (!written) return;
-  if (d.kind == delivery_kind::message) {
-    shared_.dispatcher.acknowledge(d);
-  } else {
-    d.depends_on = std::max(d.depends_on, written->sequence);
-    shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
-  }
+  if (d.kind == delivery_kind::message) return shared_.dispatcher.acknowledge(d);
+  d.depends_on = std::max(d.depends_on, written->sequence);
+  shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
 }
 
 }  // namespace crema::actors

@@ -41,19 +41,16 @@ void arrivals::take(const arriving& a) {
     shared_.journal.append(std::move(request));
     return;
   }
-  storage::journal_record r;
-  r.at = shared_.record_time();
-  r.subject = {b.context, 0, {}};
-  r.arrived_from = b.from;
+  request.record = shared_.new_record({b.context, 0, {}});
+  request.record->arrived_from = b.from;
   for (wire::reader in(b.messages); !in.done();) {
     auto m = storage::decode_message(in, shared_.types);
     if (m.ref.id <= last) continue;
     m.first_id = m.ref.id;
     m.causation = 0;  // this record's: sequences of another shard mean nothing here
     m.ref.where = shared_.lane_of(m.to);
-    r.messages.push_back(std::move(m));
+    request.record->messages.push_back(std::move(m));
   }
-  request.record = std::make_shared<storage::journal_record>(std::move(r));
   request.not_before = b.last.sequence + 1;  // so that what follows comes later in the events of all shards
   const auto written = shared_.journal.append(std::move(request));
   if (!written) return quit();

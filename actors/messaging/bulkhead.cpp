@@ -7,14 +7,14 @@
 namespace crema::actors {
 
 namespace {
+
 struct sweep_deadlines {};
 
-ask_reply_ptr failure(std::uint64_t ask, rejection why) {
-  auto r = std::make_shared<ask_reply>();
-  r->ask = ask;
-  r->refused = std::move(why);
-  return r;
+call_result result_of(rejection_kind refused) noexcept {
+  if (refused == rejection_kind::failed || refused == rejection_kind::timed_out) return call_result::failure;
+  return is_trouble(refused) ? call_result::neutral : call_result::success;
 }
+
 }  // namespace
 
 bulkhead::bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
@@ -23,16 +23,7 @@ bulkhead::bulkhead(caf::actor_config& cfg, services& shared, const context_decla
       context_(context),
       settings_(shared.settings_of(context.index).bulkhead),
       breaker_(settings_),
-      status_(shared.contexts[context.index].bulkhead) {
-  auto& m = shared.metrics;
-  const auto counted = [&](const char* result) {
-    return m.make_counter("crema_bulkhead_calls_total", "Asks by how they ended", {{"context", context.name}, {"result", result}});
-  };
-  passed_counter_ = counted("answered");
-  refused_counter_ = counted("refused");
-  timed_out_counter_ = counted("timed_out");
-  failed_counter_ = counted("failed");
-}
+      status_(shared.contexts[context.index].bulkhead) {}
 
 caf::behavior bulkhead::make_behavior() {
   publish();  // what a predecessor showed last is over
@@ -44,40 +35,29 @@ caf::behavior bulkhead::make_behavior() {
 }
 
 void bulkhead::on_exit() {
-  for (auto& [number, c] : calls_)
-    send_to(c.asker, failure(c.ask, rejection::failed("The bulkhead of '" + context_.name + "' was restarted.")));
+  const auto restarted = "The bulkhead of '" + context_.name + "' was restarted.";
+  for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, rejection::failed(restarted)});
   calls_.clear();
-  for (auto& d : waiting_) refuse(*d, "The bulkhead of '" + context_.name + "' was restarted.", 1000);
+  for (auto& d : waiting_) refuse(*d, restarted, 1000);
   waiting_.clear();
 }
 
 void bulkhead::receive(delivery_ptr d) {
-  if (d->kind != delivery_kind::ask) {
-    shared_.dispatcher.deliver(std::move(d));
-    return;
-  }
+  if (d->kind != delivery_kind::ask) return shared_.dispatcher.deliver(std::move(d));
   const auto now = shared_.time.steady_ms();
-  if (calls_.size() >= settings_.concurrent_max) {
-    if (waiting_.size() >= settings_.queued_max) {
-      refuse(*d, "Too many requests wait for '" + context_.name + "'.", 1000);
-      return;
-    }
-    d->deadline_ms = std::min(d->deadline_ms, now + settings_.call_timeout.count());
-    deadlines_.emplace(d->deadline_ms, 0);
-    waiting_.push_back(std::move(d));
-    publish();
-    arm();
-    return;
-  }
-  pass(std::move(d), now);
+  if (calls_.size() < settings_.concurrent_max) return pass(std::move(d), now);
+  if (waiting_.size() >= settings_.queued_max) return refuse(*d, "Too many requests wait for '" + context_.name + "'.", 1000);
+  d->deadline_ms = std::min(d->deadline_ms, now + settings_.call_timeout.count());
+  deadlines_.emplace(d->deadline_ms, 0);
+  waiting_.push_back(std::move(d));
+  publish();
+  arm();
 }
 
 void bulkhead::pass(delivery_ptr d, std::int64_t now) {
-  if (!breaker_.admit(now)) {
-    refuse(*d, "The circuit of '" + context_.name + "' is open: it failed too often lately.",
-           std::max<std::int64_t>(breaker_.open_for_ms(now), 1));
-    return;
-  }
+  if (!breaker_.admit(now))
+    return refuse(*d, "The circuit of '" + context_.name + "' is open: it failed too often lately.",
+                  std::max<std::int64_t>(breaker_.open_for_ms(now), 1));
   const auto number = ++numbers_;
   call c{std::move(d->reply_to), d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
   d->deadline_ms = c.deadline_ms;
@@ -95,14 +75,7 @@ void bulkhead::on_reply(ask_reply_ptr reply) {
   auto& r = *reply;
   const auto at = calls_.find(r.ask);
   if (at == calls_.end()) return;  // timed out meanwhile; a success is undone by its ticket
-  auto result = call_result::success;
-  if (r.refused) {
-    const auto kind = r.refused->kind;
-    if (kind == rejection_kind::failed || kind == rejection_kind::timed_out)
-      result = call_result::failure;
-    else if (kind == rejection_kind::stopped || kind == rejection_kind::overloaded)
-      result = call_result::neutral;
-  }
+  const auto result = r.refused ? result_of(r.refused->kind) : call_result::success;
   if (result == call_result::failure) {
     ++status_.failed;
     failed_counter_.add();
@@ -110,13 +83,13 @@ void bulkhead::on_reply(ask_reply_ptr reply) {
   } else {
     passed_counter_.add();
   }
-  auto c = std::move(at->second);
+  const auto c = std::move(at->second);
   r.ask = c.ask;
   send_to(c.asker, std::move(reply));
-  finish(at->first, std::move(c), result);
+  finish(at->first, c, result);
 }
 
-void bulkhead::finish(std::uint64_t number, call c, call_result result) {
+void bulkhead::finish(std::uint64_t number, const call& c, call_result result) {
   const auto now = shared_.time.steady_ms();
   deadlines_.erase({c.deadline_ms, number});
   calls_.erase(number);
@@ -147,12 +120,12 @@ void bulkhead::sweep() {
     if (number == 0) a_waiting_one_is_late = true;
     const auto at = calls_.find(number);
     if (at == calls_.end()) continue;
-    auto c = std::move(at->second);
+    const auto c = std::move(at->second);
     ++status_.timed_out;
     timed_out_counter_.add();
     last_error_ = "'" + context_.name + "' did not answer in time.";
-    send_to(c.asker, failure(c.ask, rejection::timed_out(last_error_)));
-    finish(number, std::move(c), call_result::failure);
+    send_reply(c.asker, {c.ask, rejection::timed_out(last_error_)});
+    finish(number, c, call_result::failure);
   }
   if (a_waiting_one_is_late) {
     std::erase_if(waiting_, [&](const delivery_ptr& d) {
@@ -180,6 +153,11 @@ void bulkhead::refuse(delivery& d, const std::string& why, std::int64_t retry_af
   shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
 }
 
+telemetry::counter bulkhead::counter_of(const char* result) const {
+  return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks by how they ended",
+                                      {{"context", context_.name}, {"result", result}});
+}
+
 // For people who look from outside: health, metrics, /actuator/circuitbreakers.
 void bulkhead::publish() {
   const auto window = breaker_.window();
@@ -192,7 +170,7 @@ void bulkhead::publish() {
   if (breaker_.state() == seen_) return;
   seen_ = breaker_.state();
   if (const auto at_opening = breaker_.at_opening(); seen_ == circuit_state::open)
-    status_.opening.set({shared_.time.wall(), at_opening, at_opening.failed > 0 ? last_error_ : std::string()});
+    status_.opening.set(circuit_opening{shared_.time.wall(), at_opening, at_opening.failed > 0 ? last_error_ : std::string()});
   telemetry::log(telemetry::level::warn, "a circuit changed its state",
                  {{"context", context_.name}, {"state", std::string(name_of(seen_))}});
 }

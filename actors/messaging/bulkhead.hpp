@@ -34,11 +34,12 @@ class bulkhead : public base_actor {
   void receive(delivery_ptr d);
   void pass(delivery_ptr d, std::int64_t now);
   void on_reply(ask_reply_ptr reply);
-  void finish(std::uint64_t number, call c, call_result result);
+  void finish(std::uint64_t number, const call& c, call_result result);
   void pass_waiting();
   void sweep();
   void arm();
   void refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms);
+  telemetry::counter counter_of(const char* result) const;
   void publish();
 
   services& shared_;
@@ -53,7 +54,8 @@ class bulkhead : public base_actor {
   std::uint64_t numbers_ = 0;
   std::optional<std::int64_t> armed_for_ms_;
   bulkhead_status& status_;
-  telemetry::counter passed_counter_, refused_counter_, timed_out_counter_, failed_counter_;
+  const telemetry::counter passed_counter_ = counter_of("answered"), refused_counter_ = counter_of("refused"),
+                           timed_out_counter_ = counter_of("timed_out"), failed_counter_ = counter_of("failed");
 };
 
 }  // namespace crema::actors

@@ -51,26 +51,18 @@ class notifier::return_address {
   caf::actor to_;
 };
 
-notifier::notifier(caf::actor_config& cfg, services& shared, const context_declaration& context, std::uint64_t epoch,
+notifier::notifier(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
                    std::shared_ptr<notification_sink> sink)
     : base_actor(cfg),
       shared_(shared),
       context_(context),
-      guard_{{context.index, storage::notification_partition}, epoch},
+      guard_(guard),
       sink_(std::move(sink)),
-      inbox_(guard_.where, shared.first_sequence) {
-  const auto counter = [&](const char* result) {
-    return shared.metrics.make_counter("crema_notifications_total", "Notifications by how a try ended",
-                                       {{"context", context.name}, {"result", result}});
-  };
-  delivered_counter_ = counter("delivered");
-  failed_counter_ = counter("failed");
-  dead_counter_ = counter("dead_lettered");
-}
+      inbox_(guard_.where, shared.first_sequence) {}
 
 caf::behavior notifier::make_behavior() {
-  shared_.directory.notifier(context_.index)
-      .set(caf::actor_cast<caf::actor>(this));  // before the barrier is queued: what comes behind it finds somebody
+  // Before the barrier is queued: what comes behind it finds somebody.
+  shared_.directory.notifier(context_.index).set(caf::actor_cast<caf::actor>(this));
   home_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
   inbox_.open();
   pass_barrier();
@@ -121,7 +113,7 @@ void notifier::receive(const stored_message_ptr& m) {
     pass_barrier();
   }
   switch (inbox_.judge(m->ref)) {
-    case inbox::verdict::now: waiting_.push_back({{m->ref}, m, false, {}, 0}); break;
+    case inbox::verdict::now: waiting_.push_back({{m->ref}, m}); break;
     case inbox::verdict::never: return;
     case inbox::verdict::later:
       kept_.push_back(m);
@@ -147,14 +139,14 @@ void notifier::read_on() {
     for (auto& m : messages) {
       if (in_hand_.contains(m.ref)) continue;
       const auto ref = m.ref;
-      waiting_.push_back({{ref}, std::make_shared<storage::stored_message>(std::move(m)), false, {}, 0});
+      waiting_.push_back({{ref}, std::make_shared<storage::stored_message>(std::move(m))});
     }
     if (!messages.empty()) return;
     if (inbox_.state() == inbox::phase::needs_barrier) {
       pass_barrier();
     } else {
       for (auto& m : kept_)
-        if (!inbox_.was_read(m->ref)) waiting_.push_back({{m->ref}, m, false, {}, 0});
+        if (!inbox_.was_read(m->ref)) waiting_.push_back({{m->ref}, m});
       kept_.clear();
     }
   }
@@ -174,7 +166,7 @@ bool notifier::send_again() {
   auto due = failing_.take_due(shared_.time.steady_ms());
   if (!due) return false;
   if (auto message = read_again(due->second.ref))
-    post({std::move(due->second), std::move(message), true, {}, 0});
+    post({std::move(due->second), std::move(message), true});
   else
     on_recovered(due->first);
   return true;
@@ -203,17 +195,14 @@ bool notifier::send_next() {
 // Nobody is told of what a crash could still undo.
 void notifier::wait_for_disk() {
   if (waits_for_disk_) return;
-  append_request barrier;
-  barrier.deferrable = true;
-  barrier.guard = guard_;
-  waits_for_disk_ = shared_.journal.append_and_tell(std::move(barrier), this, on_disk_now{}) != nullptr;
+  waits_for_disk_ = shared_.journal.append_and_tell({.guard = guard_, .deferrable = true}, this, on_disk_now{}) != nullptr;
 }
 
 void notifier::wake_for_retries() {
   const auto due = failing_.next_due_ms();
   if (!due || (wakes_at_ms_ && *wakes_at_ms_ <= *due)) return;
   const auto wait = std::max<std::int64_t>(0, *due - shared_.time.steady_ms());
-  if (wait == 0) return;  // it waits for a place, and whoever frees one looks again
+  if (wait == 0) return;  // it waits for a place, and the try that frees one looks again
   wakes_at_ms_ = due;
   send_after(this, milliseconds(wait), try_again{*due});
 }
@@ -222,9 +211,7 @@ stored_message_ptr notifier::read_again(const storage::outbox_ref& ref) {
   const auto now = shared_.store.read();
   const auto bytes = now->get(storage::table::outbox, storage::outbox_key(ref));
   if (!bytes) return nullptr;
-  wire::reader in(*bytes);
-  if (in.byte() != 0) throw decode_error("a step stands where a message should");
-  auto m = storage::decode_message(in, shared_.types);
+  auto m = decode_waiting(*bytes, shared_.types);
   m.ref = ref;
   return std::make_shared<storage::stored_message>(std::move(m));
 }
@@ -232,7 +219,7 @@ stored_message_ptr notifier::read_again(const storage::outbox_ref& ref) {
 void notifier::post(letter l) {
   const auto number = ++numbers_;
   l.span = l.message->trace;
-  l.span.span_id = shared_.spans.new_id();
+  l.span.span_id = new_span_id(shared_.random);
   l.began_us = shared_.time.steady_us();
   if (l.again) ++again_in_flight_;
   const auto& id = l.message->known_as();
@@ -252,12 +239,11 @@ void notifier::on_done(std::uint64_t number, const delivery_report& report) {
   if (l.again) --again_in_flight_;
   const auto& m = *l.message;
   const bool delivered = report.is == delivery_report::verdict::delivered;
-  shared_.spans.record({"notify", m.payload.type().name, m.to.context, m.to.id, l.span, m.trace.span_id, l.began_us, 0, !delivered,
-                        report.reason, report.http});
+  shared_.record_span({"notify", m.payload.type().name, m.to.context, m.to.id, l.span, m.trace.span_id, l.began_us, 0, !delivered,
+                       report.reason, report.http});
   if (!delivered) {
     failed_counter_.add();
-    on_failed(std::move(l), report);
-    return;
+    return on_failed(std::move(l), report);
   }
   delivered_counter_.add();
   delivered_.push_back(l.what.ref);
@@ -269,8 +255,7 @@ void notifier::on_failed(letter l, const delivery_report& report) {
   const auto to = l.to();
   if (report.is == delivery_report::verdict::refused) {
     dead_letter(l, report.reason);
-    on_recovered(to);
-    return;
+    return on_recovered(to);
   }
   const auto& s = shared_.settings;
   const auto failures = failing_.count_failure(to);
@@ -280,8 +265,7 @@ void notifier::on_failed(letter l, const delivery_report& report) {
   if (report.retry_after) wait = std::max(wait, *report.retry_after);
   if (const auto why = given_up(l.what)) {
     dead_letter(l, *why + "; at last: " + report.reason);
-    failing_.rest(to, std::nullopt, now_ms + wait.count());
-    return;
+    return failing_.rest(to, std::nullopt, now_ms + wait.count());
   }
   // One more try before it is too old, whatever the receiver wishes.
   wait = std::min(wait, milliseconds(std::max<std::int64_t>(1, *l.what.recorded_ms + s.notify_age_max.count() - now_ms)));
@@ -308,23 +292,16 @@ void notifier::on_recovered(const std::string& receiver) {
   auto waited = failing_.recovered(receiver);
   for (auto at = waited.rbegin(); at != waited.rend(); ++at) {
     in_hand_.erase(at->ref);  // may be let go of and read again, as all that waits
-    waiting_.push_front({std::move(*at), nullptr, false, {}, 0});
+    waiting_.push_front({std::move(*at)});
   }
 }
 
 void notifier::dead_letter(const letter& l, const std::string& reason) {
-  storage::journal_record r;
-  r.at = shared_.record_time();
-  r.subject = {context_.index, 0, {}};
-  r.causation = l.message->causation;
-  r.correlation = l.message->correlation;
-  r.trace = l.message->trace;
-  r.consumed = {l.what.ref};
-  r.dead_lettered = storage::dead_letter{*l.message, reason, std::max(1U, l.what.tries), r.at};
-  append_request request;
-  request.guard = guard_;
-  request.record = std::make_shared<storage::journal_record>(std::move(r));
-  const auto written = shared_.journal.append_and_tell(std::move(request), this, consumed{{l.what.ref}, false});
+  const auto r = shared_.new_record({context_.index, 0, {}});
+  copy_origin(*r, *l.message);
+  r->consumed = {l.what.ref};
+  r->dead_lettered = storage::dead_letter{*l.message, reason, std::max(1U, l.what.tries), r->at};
+  const auto written = shared_.journal.append_and_tell({.guard = guard_, .record = r}, this, consumed{{l.what.ref}, false});
   if (!written) return quit();
   ++shared_.contexts[context_.index].dead_letters;
   dead_counter_.add();
@@ -335,16 +312,16 @@ void notifier::dead_letter(const letter& l, const std::string& reason) {
 // One record consumes all that were delivered since the last.
 void notifier::consume_delivered() {
   if (consuming_ || delivered_.empty()) return;
-  storage::journal_record r;
-  r.at = shared_.record_time();
-  r.subject = {context_.index, 0, {}};
-  r.consumed = delivered_;
-  append_request request;
-  request.guard = guard_;
-  request.record = std::make_shared<storage::journal_record>(std::move(r));
-  request.deferrable = true;
+  const auto r = shared_.new_record({context_.index, 0, {}});
+  r->consumed = delivered_;
   consuming_ = true;
-  if (!shared_.journal.append_and_tell(std::move(request), this, consumed{std::exchange(delivered_, {})})) quit();
+  if (!shared_.journal.append_and_tell({.guard = guard_, .record = r, .deferrable = true}, this, consumed{std::exchange(delivered_, {})}))
+    quit();
+}
+
+telemetry::counter notifier::counter_of(const char* result) const {
+  return shared_.metrics.make_counter("crema_notifications_total", "Notifications by how a try ended",
+                                      {{"context", context_.name}, {"result", result}});
 }
 
 void notifier::show_figures() {

@@ -25,7 +25,7 @@ namespace crema::actors {
 
 class notifier : public base_actor {
  public:
-  notifier(caf::actor_config& cfg, services& shared, const context_declaration& context, std::uint64_t epoch,
+  notifier(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
            std::shared_ptr<notification_sink> sink);
 
   caf::behavior make_behavior() override;
@@ -36,10 +36,10 @@ class notifier : public base_actor {
   class return_address;
   struct letter {
     failing_receivers::letter what;
-    stored_message_ptr message;  ///< null: to be read from disk
-    bool again = false;          ///< its receiver has failed before
-    trace_context span;          ///< of the present try …
-    std::int64_t began_us = 0;   ///< … and since when
+    stored_message_ptr message = {};  ///< null: to be read from disk
+    bool again = false;               ///< its receiver has failed before
+    trace_context span = {};          ///< of the present try …
+    std::int64_t began_us = 0;        ///< … and since when
     const std::string& to() const { return message->payload.as<notification>()->to; }
   };
 
@@ -61,6 +61,7 @@ class notifier : public base_actor {
   void dead_letter(const letter& l, const std::string& reason);
   void consume_delivered();
   void show_figures();
+  telemetry::counter counter_of(const char* result) const;
 
   services& shared_;
   const context_declaration& context_;
@@ -78,7 +79,8 @@ class notifier : public base_actor {
   std::uint64_t numbers_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;
   bool waits_for_disk_ = false, consuming_ = false;
-  telemetry::counter delivered_counter_, failed_counter_, dead_counter_;
+  const telemetry::counter delivered_counter_ = counter_of("delivered"), failed_counter_ = counter_of("failed"),
+                           dead_counter_ = counter_of("dead_lettered");
 };
 
 }  // namespace crema::actors

@@ -40,10 +40,7 @@ caf::behavior relay::make_behavior() {
 void relay::wait_for_disk() {
   has_more_ = waits_for_disk_;
   if (std::exchange(waits_for_disk_, true)) return;
-  append_request barrier;
-  barrier.deferrable = true;
-  barrier.guard = guard_;
-  if (!shared_.journal.append_and_tell(std::move(barrier), this, lane_is_on_disk{})) quit();
+  if (!shared_.journal.append_and_tell({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
 }
 
 void relay::send_next() {
@@ -76,16 +73,9 @@ std::optional<relay::sent> relay::read_next() const {
 
 void relay::take_receipt(const batch_receipt& r) {
   if (!under_way_ || r.last != under_way_->what.last) return;  // of a batch that was sent again
-  storage::journal_record consumption;
-  consumption.at = shared_.record_time();
-  consumption.subject = {guard_.where.context, 0, {}};
-  consumption.consumed = std::move(under_way_->refs);
-  append_request request;
-  request.guard = guard_;
-  request.record = std::make_shared<storage::journal_record>(std::move(consumption));
-  request.not_before = r.next_sequence;
-  request.deferrable = true;
-  if (!shared_.journal.append(std::move(request))) return quit();
+  const auto consumption = shared_.new_record({guard_.where.context, 0, {}});
+  consumption->consumed = std::move(under_way_->refs);
+  if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
   taken_ = r.last;
   under_way_.reset();
   send_next();

@@ -3,29 +3,15 @@
 
 #include <caf/actor.hpp>
 #include <cstdint>
-#include <mutex>
 #include <vector>
 
+#include "actors/runtime/status.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {
 
 /// One receiver, if there is one now.
-class handle_slot {
- public:
-  caf::actor get() const {
-    const std::lock_guard lock(mutex_);
-    return handle_;
-  }
-  void set(caf::actor handle) {
-    const std::lock_guard lock(mutex_);
-    handle_ = std::move(handle);
-  }
-
- private:
-  mutable std::mutex mutex_;
-  caf::actor handle_;
-};
+using handle_slot = synchronized<caf::actor>;
 
 class directory {
  public:

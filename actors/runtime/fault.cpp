@@ -21,31 +21,20 @@ constexpr std::int64_t reorder_wait_ms = 100;  // for one that overtakes
 struct rule {
   std::vector<scope> strikes;
   std::string_view targets;  // of the sentence "target: ..."
-  bool takes_delay = false;
-  bool has_chance = true;  // a rate and a count mean something
 };
 
-// In the order of fault_kind.
-const rule& rule_of(fault_kind k) {
-  static const rule rules[fault_kind_count] = {
-      {{scope::aggregate, scope::context, scope::child},
-       "an aggregate (payment/17), a context (payment) or a supervised actor "
-       "(payment/partition-3, payment/supervisor, timers, root)"},
-      {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"},
-      {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal", true},
-      {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"},
-      {{scope::link}, "a link between two contexts (order->payment)"},
-      {{scope::link}, "a link between two contexts (order->payment)", true},
-      {{scope::link}, "a link between two contexts (order->payment)"},
-      {{scope::link}, "a link between two contexts (order->payment)", true},
-      {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal"},
-      {{scope::child}, "a projector (customercenter/projector)", false, false},
-      {{scope::journal}, "the journal"},
-      {{scope::journal}, "the journal"},
-      {{scope::node}, "the node", false, false},
-      {{scope::node}, "the node", false, false},
-      {{scope::node}, "the node", false, false}};
-  return rules[static_cast<std::size_t>(k)];
+rule rule_of(fault_kind k) {
+  if (k == fault_kind::crash)
+    return {{scope::aggregate, scope::context, scope::child},
+            "an aggregate (payment/17), a context (payment) or a supervised actor (payment/partition-3, payment/supervisor, timers, root)"};
+  if (k == fault_kind::throws || k == fault_kind::hang)
+    return {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"};
+  if (k == fault_kind::slow || k == fault_kind::full)
+    return {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal"};
+  if (k == fault_kind::stall) return {{scope::child}, "a projector (customercenter/projector)"};
+  if (k == fault_kind::fail || k == fault_kind::torn) return {{scope::journal}, "the journal"};
+  if (is_state(k)) return {{scope::node}, "the node"};
+  return {{scope::link}, "a link between two contexts (order->payment)"};
 }
 
 bool is_projector(const fault_target& t) { return t.is == scope::child && t.child.ends_with("/projector"); }
@@ -93,6 +82,23 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
 
+// What the kind needs beside its target.
+std::optional<rejection> misfit(const fault_request& a) {
+  const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
+  const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::delay;
+  const auto meaningless = "means nothing to " + std::string(name_of(a.kind)) + "; leave it out.";
+  if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to strike each time.");
+  if (!has_chance && a.rate < decimal{1}) return bad("rate", meaningless);
+  if (!has_chance && a.count > 0) return bad("count", meaningless);
+  const bool said = a.delay_max_ms > 0 || a.delay_min_ms > 0;
+  if (said && !needs_delay && a.kind != fault_kind::reorder) return bad("delayMaxMs", meaningless);
+  if (a.delay_min_ms > a.delay_max_ms) return bad("delayMaxMs", "must be at least delayMinMs.");
+  if (!said && needs_delay) return bad("delayMaxMs", "says how long at the most, in ms; give it, such as 620.");
+  if (a.kind == fault_kind::jump && a.by_ms == 0) return bad("byMs", "says how far the clock jumps, in ms; give it, such as 3600000.");
+  if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "means something to jump only; leave it out.");
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
@@ -136,48 +142,23 @@ std::vector<field_spec> fault_request::fields() {
       field<&r::note>("note").length(0, 200).means("For people who look at the list.")};
 }
 
-namespace {
-
-// What the kind needs beside its target.
-std::optional<rejection> misfit(const fault_request& a, const rule& r) {
-  if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to strike each time.");
-  if (!r.has_chance && a.rate < decimal{1}) return bad("rate", "means nothing to " + std::string(name_of(a.kind)) + "; leave it out.");
-  if (!r.has_chance && a.count > 0) return bad("count", "means nothing to " + std::string(name_of(a.kind)) + "; leave it out.");
-  const bool said = a.delay_max_ms > 0 || a.delay_min_ms > 0;
-  if (said && !r.takes_delay) return bad("delayMaxMs", "means nothing to " + std::string(name_of(a.kind)) + "; leave it out.");
-  if (a.delay_min_ms > a.delay_max_ms) return bad("delayMaxMs", "must be at least delayMinMs.");
-  if (!said && (a.kind == fault_kind::slow || a.kind == fault_kind::delay))
-    return bad("delayMaxMs", "says how long at the most, in ms; give it, such as 620.");
-  if (a.kind == fault_kind::jump && a.by_ms == 0) return bad("byMs", "says how far the clock jumps, in ms; give it, such as 3600000.");
-  if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "means something to jump only; leave it out.");
-  return std::nullopt;
-}
-
-}  // namespace
-
-result<fault> make_fault(fault_request asked, const system_declaration& system, std::uint16_t partitions, std::uint64_t random) {
+result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
+                              std::uint64_t random) {
+  const auto read = read_record(type_of<fault_request>(), fields);
+  if (!read) return read.why();
+  auto asked = *read->as<fault_request>();
   auto target = parse_target(asked.target, system, partitions);
   if (!target) return target.why();
-  const auto& r = rule_of(asked.kind);
+  const auto r = rule_of(asked.kind);
   const bool fits = std::find(r.strikes.begin(), r.strikes.end(), target->is) != r.strikes.end();
   if (!fits || (asked.kind == fault_kind::stall && !is_projector(*target)))
     return bad("target", "must be " + std::string(r.targets) + " where kind is " + std::string(name_of(asked.kind)) + ".");
-  if (auto why = misfit(asked, r)) return std::move(*why);
+  if (auto why = misfit(asked)) return std::move(*why);
   if (asked.kind == fault_kind::reorder && asked.delay_max_ms == 0) asked.delay_min_ms = asked.delay_max_ms = reorder_wait_ms;
   // A supervised actor that dies whenever it starts takes the node with it: that must be asked for.
   if (asked.kind == fault_kind::crash && target->is == scope::child && asked.count == 0) asked.count = 1;
   if (asked.seed == 0) asked.seed = static_cast<std::int64_t>(random >> 40U) | 1;
-  fault f;
-  f.asked = std::move(asked);
-  f.target = std::move(*target);
-  return f;
-}
-
-result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
-                              std::uint64_t random) {
-  auto read = read_record(type_of<fault_request>(), fields);
-  if (!read) return read.why();
-  return make_fault(*read->as<fault_request>(), system, partitions, random);
+  return fault{.asked = std::move(asked), .target = std::move(*target)};
 }
 
 nlohmann::json to_json(const fault& f) {

@@ -80,8 +80,7 @@ struct fault {
   bool lives(std::int64_t now_ms) const noexcept { return !over && (ends_ms() == 0 || now_ms < ends_ms()); }
 };
 
-/// Checks one field against the others: what the kind strikes, and what it needs. `random` stands in for a seed that was not said.
-result<fault> make_fault(fault_request asked, const system_declaration& system, std::uint16_t partitions, std::uint64_t random);
+/// Also checks one field against the others: what the kind strikes, and what it needs. `random` stands in for a seed that was not said.
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random);
 nlohmann::json to_json(const fault& f);

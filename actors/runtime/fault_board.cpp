@@ -11,6 +11,13 @@ using scope = fault_target::scope;
 constexpr std::size_t over_max = 100;  // kept in the list
 constexpr std::int64_t line_every_ms = 1000;
 
+bool is_one_of(fault_kind k, std::initializer_list<fault_kind> some) { return std::find(some.begin(), some.end(), k) != some.end(); }
+
+bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
+  if (t.context != context) return false;
+  return t.is == scope::context || (t.is == scope::aggregate && t.id == id);
+}
+
 }  // namespace
 
 void fault_board::on_strike(observer tell) {
@@ -20,20 +27,12 @@ void fault_board::on_strike(observer tell) {
 
 std::uint64_t fault_board::add(fault f, std::int64_t now_ms) {
   std::unique_lock lock(mutex_);
-  f.id = ++last_id_;
+  const auto id = f.id = ++last_id_;
   f.added_ms = now_ms;
   const auto seed = static_cast<std::uint64_t>(f.asked.seed);
   auto& e = *entries_.emplace_back(new entry{std::move(f), random_source(seed)});
-  std::optional<std::pair<fault, bool>> struck;
-  if (is_state(e.of.asked.kind)) {
-    const bool worth_a_line = fire(e, now_ms);
-    struck.emplace(e.of, worth_a_line);
-  }
-  const auto id = e.of.id;
   recount(now_ms);
-  const auto tell = tell_;
-  lock.unlock();
-  if (struck && tell) tell(struck->first, struck->second);
+  if (is_state(e.of.asked.kind)) fire(e, now_ms, lock);
   return id;
 }
 
@@ -103,13 +102,17 @@ void fault_board::recount(std::int64_t now_ms) {
   living_links_ = links;
 }
 
-// Under the lock. Counts a strike; says whether it is worth a line in the log.
-bool fault_board::fire(entry& e, std::int64_t now_ms) {
+// Counts a strike under the lock, and tells of it without.
+void fault_board::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;
   const bool worth_a_line = !e.logged_ms || now_ms - *e.logged_ms >= line_every_ms;
   if (worth_a_line) e.logged_ms = now_ms;
-  return worth_a_line;
+  const auto struck = e.of;
+  const auto tell = tell_;
+  if (struck.over) recount(now_ms);  // may let go of `e`
+  lock.unlock();
+  if (tell) tell(struck, worth_a_line);
 }
 
 // Each fault that fits throws its own dice, so that none changes where another strikes.
@@ -128,27 +131,11 @@ std::optional<strike> fault_board::ask(std::int64_t now_ms, Match strikes_here) 
     if (chosen == nullptr || e->of.asked.rate < chosen->of.asked.rate) chosen = e.get();
   }
   if (chosen == nullptr) return std::nullopt;
-  auto& f = chosen->of;
+  const auto& f = chosen->of;
   const strike s{f.id, f.asked.kind, chosen->chance.between(f.asked.delay_min_ms, f.asked.delay_max_ms)};
-  const bool worth_a_line = fire(*chosen, now_ms);
-  const auto copy = f;
-  const auto tell = tell_;
-  if (f.over) recount(now_ms);  // may let go of it
-  lock.unlock();
-  if (tell) tell(copy, worth_a_line);
+  fire(*chosen, now_ms, lock);
   return s;
 }
-
-namespace {
-
-bool is_one_of(fault_kind k, std::initializer_list<fault_kind> some) { return std::find(some.begin(), some.end(), k) != some.end(); }
-
-bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
-  if (t.context != context) return false;
-  return t.is == scope::context || (t.is == scope::aggregate && t.id == id);
-}
-
-}  // namespace
 
 std::optional<strike> fault_board::at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms) {
   return ask(now_ms, [&](const fault& f) {

@@ -73,7 +73,7 @@ class fault_board {
   template <class Match>
   std::optional<strike> ask(std::int64_t now_ms, Match strikes_here);
   static bool hits(entry& e);
-  bool fire(entry& e, std::int64_t now_ms);
+  void fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock);
   void recount(std::int64_t now_ms);
   void watch(std::int32_t all, std::int32_t links) noexcept;
 

@@ -8,10 +8,8 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <set>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "storage/journal/record.hpp"
@@ -19,25 +17,10 @@
 
 namespace crema::actors {
 
-/// What came lately over a link that repeats, bounded: the second of two is known again.
-class recently_heard {
- public:
-  using name = std::pair<std::uint64_t, std::uint64_t>;
-  bool first_time(name n) {
-    if (!names_.insert(n).second) return false;
-    order_.push_back(n);
-    if (order_.size() > names_max) {
-      names_.erase(order_.front());
-      order_.pop_front();
-    }
-    return true;
-  }
-
- private:
-  static constexpr std::size_t names_max = 10000;
-  std::set<name> names_;
-  std::deque<name> order_;
-};
+/// The message in a value of the tables outbox and timers. Throws decode_error, also where it is a hold.
+storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types);
+/// Messages of a record count from 1.
+inline bool is_hold(const storage::outbox_ref& ref) noexcept { return ref.id.index == 0; }
 
 class inbox {
  public:

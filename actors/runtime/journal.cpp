@@ -14,15 +14,6 @@ namespace {
 // lasts, and the disk idle after it, for as long as they come and go together.
 constexpr std::size_t undivided = 200;
 
-// What is being handled.
-bool is_superseded() {
-  try {
-    throw;
-  } catch (const storage::superseded&) { return true; } catch (...) {
-    return false;
-  }
-}
-
 }  // namespace
 
 journal::journal(storage::store& store, std::size_t contexts, const runtime_settings& settings, const clock& time,
@@ -94,7 +85,6 @@ void journal::remove_listener(int id) {
 }
 
 void journal::start() {
-  running_ = true;
   thread_ = std::thread([this] { work(); });
 }
 
@@ -105,7 +95,6 @@ void journal::stop() {
   }
   changed_.notify_one();
   if (thread_.joinable()) thread_.join();
-  running_ = false;
 }
 
 // Urgent steps are committed at once; what is deferrable waits for one of them, or for its time.
@@ -161,10 +150,7 @@ void journal::write(batch b) {
       log_.write(b.steps);
     else if (confirm_ && std::any_of(b.waiters.begin(), b.waiters.end(), [](const auto& w) { return !w.deferrable; }))
       confirm_();
-  } catch (const std::exception& e) {
-    fail(e.what());
-    return;
-  }
+  } catch (const std::exception& e) { return fail(e); }
   if (changing > 0) {
     commit_seconds_.observe(static_cast<double>(time_.steady_us() - began_us) / 1e6);
     batch_records_.observe(static_cast<double>(changing));
@@ -179,17 +165,16 @@ void journal::drop_queue() {
   depth_.store(0, std::memory_order_relaxed);
 }
 
-// Called by who handles the exception.
-void journal::fail(const std::string& why) {
+void journal::fail(const std::exception& why) {
   if (failed_.exchange(true)) return;
-  if (is_superseded())
+  if (dynamic_cast<const storage::superseded*>(&why) != nullptr)
     telemetry::log(telemetry::level::info, "the lead is lost: the actors here end, and the next leader goes on from what is committed");
   else
     telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from what is on disk",
-                   {{"reason", why}});
+                   {{"reason", why.what()}});
   drop_queue();
   changed_.notify_one();
-  if (on_failure_) on_failure_(why);
+  if (on_failure_) on_failure_(why.what());
 }
 
 void journal::publish(batch& b) {

@@ -13,6 +13,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -39,11 +40,11 @@ struct fence {
 using durable_callback = std::function<void()>;
 
 struct append_request {
-  std::optional<fence> guard;
-  std::shared_ptr<storage::journal_record> record;  ///< may be null
-  storage::commit_item derived;                     ///< rows, indexes and meta; record and body are filled in here
-  std::vector<durable_callback> on_durable;         ///< run on the journal's thread once all of this is durable; must not block
-  std::uint64_t not_before = 0;                     ///< the record gets no lower sequence
+  std::optional<fence> guard = {};
+  std::shared_ptr<storage::journal_record> record = {};  ///< may be null
+  storage::commit_item derived = {};                     ///< rows, indexes and meta; record and body are filled in here
+  std::vector<durable_callback> on_durable = {};         ///< run on the journal's thread once all of this is durable; must not block
+  std::uint64_t not_before = 0;                          ///< the record gets no lower sequence
   bool deferrable = false;  ///< nobody waits for it: it may wait a little for a commit that somebody waits for; its callbacks run last
 };
 
@@ -74,9 +75,7 @@ class journal {
   /// The same, with nothing but the message; under `guard`, for as long as that lane accepts it.
   template <class Message>
   void after_durable(caf::event_based_actor* who, Message message, std::optional<fence> guard = {}) {
-    append_request barrier;
-    barrier.guard = guard;
-    append_and_tell(std::move(barrier), who, std::move(message));
+    append_and_tell({.guard = guard}, who, std::move(message));
   }
 
   /// From now on `where` accepts this epoch only.
@@ -85,7 +84,6 @@ class journal {
   std::uint64_t durable() const noexcept { return durable_.load(std::memory_order_acquire); }  ///< next sequence not yet durable
   std::size_t depth() const noexcept { return depth_.load(std::memory_order_relaxed); }
   bool failed() const noexcept { return failed_.load(); }
-  bool running() const noexcept { return running_.load(); }
 
   using listener = std::function<void(const committed_batch_ptr&)>;
   int add_listener(listener l);
@@ -121,7 +119,7 @@ class journal {
   batch take_queue();  ///< under the lock
   void write(batch b);
   void publish(batch& b);
-  void fail(const std::string& why);
+  void fail(const std::exception& why);
 
   const runtime_settings& settings_;
   const clock& time_;
@@ -137,7 +135,7 @@ class journal {
   bool stopping_ = false;
   std::atomic<std::size_t> depth_{0};
   alignas(64) std::atomic<std::uint64_t> durable_;  // read by all, and apart from what each append writes
-  std::atomic<bool> failed_{false}, running_{false};
+  std::atomic<bool> failed_{false};
   std::function<void(const std::string&)> on_failure_;
   std::function<void()> confirm_;
   std::mutex listeners_mutex_;

@@ -27,13 +27,13 @@ enum class delivery_kind : std::uint8_t {
 };
 
 struct delivery {
-  delivery() = default;
+  delivery(services& node, delivery_kind is) : shared(&node), kind(is) {}
   delivery(delivery&&) = default;
   delivery& operator=(delivery&&) = default;
   ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
 
-  services* shared = nullptr;
-  delivery_kind kind = delivery_kind::message;
+  services* shared;
+  delivery_kind kind;
   bool recorded = false;       ///< its step was appended: only the journal knows whether it is durable
   bool acknowledged = false;   ///< handled, refused or consumed
   std::uint8_t returns = 0;    ///< how often it came back unhandled
@@ -65,9 +65,16 @@ struct delivery {
   storage::outbox_ref ref;
 };
 using delivery_ptr = std::shared_ptr<delivery>;
-/// Of what it carries, for spans and logs.
-std::string_view name_of(const delivery& d) noexcept;
-/// Durable: whatever befalls its handler, it comes again until it is consumed.
+/// Of a command, for spans and logs. An undo may have none.
+inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
+/// Deliveries, stored messages and records say in the same way which conversation they continue.
+template <class To, class From>
+void copy_origin(To& to, const From& from) {
+  to.causation = from.causation;
+  to.correlation = from.correlation;
+  to.trace = from.trace;
+}
+/// Durable: whatever befalls its handler, it comes again until it is consumed. For any other delivery somebody awaits an answer.
 inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
 /// The rules' own "no" is an answer like another; these say that something is out of order.
 constexpr bool is_trouble(rejection_kind k) noexcept {
@@ -81,7 +88,7 @@ using stored_message_ptr = std::shared_ptr<const storage::stored_message>;
 class hold_ticket {
  public:
   /// `step` was appended, and holds.
-  hold_ticket(services& shared, std::shared_ptr<const storage::journal_record> step) : shared_(&shared), step_(std::move(step)) {}
+  hold_ticket(services& shared, std::shared_ptr<const storage::journal_record> step) : shared_(shared), step_(std::move(step)) {}
   hold_ticket(const hold_ticket&) = delete;
   hold_ticket& operator=(const hold_ticket&) = delete;
   ~hold_ticket();
@@ -92,29 +99,20 @@ class hold_ticket {
   void confirm();
 
  private:
-  services* shared_;
+  services& shared_;
   std::shared_ptr<const storage::journal_record> step_;
   bool confirmed_ = false;
 };
 
 struct ask_reply {
   std::uint64_t ask = 0;
-  std::optional<rejection> refused;
-  value answer;
-  std::uint64_t depends_on = 0;         ///< as a delivery's
-  std::shared_ptr<hold_ticket> ticket;  ///< null where the partner recorded nothing
+  std::optional<rejection> refused = {};
+  value answer = {};
+  std::uint64_t depends_on = 0;              ///< as a delivery's
+  std::shared_ptr<hold_ticket> ticket = {};  ///< null where the partner recorded nothing
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
-
-/// What an aggregate of another shard is, for who asks it something that only reads.
-struct seen_elsewhere {
-  std::uint64_t ask = 0;
-  std::uint16_t context = 0;
-  std::uint64_t id = 0;
-  value command;
-  result<std::optional<stored_row>> row;
-};
-using seen_elsewhere_ptr = std::shared_ptr<const seen_elsewhere>;
+inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
 
 /// To the relay of a lane that leaves for another shard: a message was recorded.
 struct more_leaves {};

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "actors/runtime/inbox.hpp"
 #include "actors/runtime/services.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
@@ -43,20 +45,17 @@ rejection not_running(const context_declaration& context, const context_status& 
 
 }  // namespace
 
-std::string_view name_of(const delivery& d) noexcept { return d.payload ? d.payload.type().name : std::string_view("undo"); }
-
 delivery::~delivery() {
-  if (acknowledged || shared == nullptr) return;
-  shared->dispatcher.deliver_again(std::move(*this));
+  if (!acknowledged) shared->dispatcher.deliver_again(std::move(*this));
 }
 
 hold_ticket::~hold_ticket() {
-  if (!confirmed_) shared_->dispatcher.undo(ref(), *step_->held);
+  if (!confirmed_) shared_.dispatcher.undo(ref(), *step_->held);
 }
 
 void hold_ticket::confirm() {
   confirmed_ = true;
-  shared_->holds.leave(step_->held->subject, ref());
+  shared_.holds.leave(step_->held->subject, ref());
 }
 
 message_dispatcher::message_dispatcher(services& shared)
@@ -72,9 +71,28 @@ bool message_dispatcher::has_room(std::uint16_t context) const noexcept {
   return shared_.contexts[context].outbox.load(std::memory_order_relaxed) < static_cast<std::int64_t>(shared_.settings.outbox_max);
 }
 
-void message_dispatcher::count_stored(storage::lane where, bool compensating) noexcept {
-  ++shared_.waiting_in(where);
-  if (compensating) ++compensations_;
+void message_dispatcher::count_stored() {
+  const auto now = shared_.store.read();
+  const auto outbox = now->open(storage::table::outbox);
+  for (bool there = outbox->seek({}); there; there = outbox->next()) {
+    const auto ref = storage::parse_outbox_key(outbox->key());
+    ++shared_.waiting_in(ref.where);
+    if (wire::reader in(outbox->value()); in.byte() != 0) {
+      const auto step = storage::decode_hold(in.rest(), shared_.types);
+      shared_.holds.enter(step.subject, ref, {});
+      count_compensation(ref, step.subject, step.undo);
+    } else if (const auto m = storage::decode_message(in, shared_.types); m.compensating && !storage::leaves_for(ref.where)) {
+      count_compensation(ref, m.to, m.payload);
+    }
+  }
+  const auto timers = now->open(storage::table::timers);
+  for (bool there = timers->seek({}); there; there = timers->next())
+    ++shared_.contexts[decode_waiting(timers->value(), shared_.types).to.context].outbox;
+}
+
+void message_dispatcher::count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command) {
+  ++compensations_;
+  shared_.undos.enter({ref, to, std::string(command_name(command))});
 }
 
 const context_declaration* message_dispatcher::without_room(const storage::stored_message& m) const noexcept {
@@ -95,13 +113,19 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
+void message_dispatcher::deliver_by_bulkhead(delivery_ptr d) {
+  if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get())
+    send_to(bulkhead, std::move(d));
+  else
+    deliver(std::move(d));
+}
+
 // True: refused, or on the detour. Requests come from nowhere and an undo from the node itself: no link carries them.
 bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // it had arrived, and comes back from its receiver
-  const bool answers_somebody = d->kind == delivery_kind::request || d->kind == delivery_kind::ask;
-  if (answers_somebody) {
+  if (!must_arrive(*d)) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
-      shared_.spans.mark_fault(name_of(*d), d->to, d->trace, hit->fault);
+      shared_.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
       refuse(*d,
              rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
       return true;
@@ -115,10 +139,7 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
 }
 
 void message_dispatcher::hand_over(delivery_ptr d) {
-  if (const auto handle = shared_.directory.partition(shared_.lane_of(d->to)).get()) {
-    send_to(handle, std::move(d));
-    return;
-  }
+  if (const auto handle = shared_.directory.partition(shared_.lane_of(d->to)).get()) return send_to(handle, std::move(d));
   switch (d->kind) {
     case delivery_kind::request:
     case delivery_kind::ask: refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context])); break;
@@ -128,14 +149,11 @@ void message_dispatcher::hand_over(delivery_ptr d) {
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
-  auto d = std::make_shared<delivery>();
-  d->shared = &shared_;
+  auto d = std::make_shared<delivery>(shared_, delivery_kind::message);
   d->to = m.to;
   d->from = m.from;
   d->payload = m.payload;
-  d->causation = m.causation;
-  d->correlation = m.correlation;
-  d->trace = m.trace;
+  copy_origin(*d, m);
   d->compensating = m.compensating;
   d->ref = m.ref;
   return d;
@@ -143,21 +161,11 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++shared_.waiting_in(m.ref.where);
-  if (storage::leaves_for(m.ref.where)) {
-    send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
-    return;
-  }
-  if (m.compensating) {
-    ++compensations_;
-    shared_.undos.enter({m.ref, m.to, std::string(m.payload.type().name)});
-  }
-  if (m.due_ms > 0) {
-    send_to(shared_.directory.timers.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
-  } else if (m.ref.where.partition == storage::notification_partition) {
-    send_to(shared_.directory.notifier(m.to.context).get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
-  } else {
-    deliver(delivery_of(m));
-  }
+  if (storage::leaves_for(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
+  if (m.compensating) count_compensation(m.ref, m.to, m.payload);
+  if (m.due_ms <= 0 && m.ref.where.partition != storage::notification_partition) return deliver(delivery_of(m));
+  const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.notifier(m.to.context);
+  send_to(receiver.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
 }
 
 void message_dispatcher::compensated(const storage::outbox_ref& ref) {
@@ -171,9 +179,7 @@ void message_dispatcher::count_consumed(const committed_batch& done) noexcept {
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, const storage::hold& step) {
-  auto d = std::make_shared<delivery>();
-  d->shared = &shared_;
-  d->kind = delivery_kind::undo;
+  auto d = std::make_shared<delivery>(shared_, delivery_kind::undo);
   d->to = d->from = step.subject;
   d->payload = step.undo;
   d->causation = ref.id.sequence;
@@ -188,14 +194,8 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
   if (stopping()) return;  // the hold is on disk: the next start undoes it
   undone_steps_.add();
   ++shared_.contexts[step.subject.context].outbox;
-  ++compensations_;
-  shared_.undos.enter({ref, step.subject, step.undo ? std::string(step.undo.type().name) : "undo"});
-  // Through the bulkhead, like the asks: what undoes an ask arrives before the same ask comes again.
-  auto d = delivery_of(ref, step);
-  if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get())
-    send_to(bulkhead, std::move(d));
-  else
-    deliver(std::move(d));
+  count_compensation(ref, step.subject, step.undo);
+  deliver_by_bulkhead(delivery_of(ref, step));
 }
 
 void message_dispatcher::acknowledge(delivery& d) noexcept {
@@ -208,28 +208,18 @@ void message_dispatcher::acknowledge(delivery& d) noexcept {
 void message_dispatcher::refuse(delivery& d, rejection why) {
   if (d.acknowledged) return;
   acknowledge(d);
-  if (d.kind == delivery_kind::request) {
-    if (d.on_answer) refuse_when_durable(d, std::move(why));
-  } else if (d.kind == delivery_kind::ask) {
-    ask_reply r;
-    r.ask = d.ask;
-    r.depends_on = d.depends_on;
-    r.refused = std::move(why);
-    send_to(d.reply_to, std::make_shared<ask_reply>(std::move(r)));
-  }
+  if (d.kind == delivery_kind::request && d.on_answer)
+    refuse_when_durable(d, std::move(why));
+  else if (d.kind == delivery_kind::ask)
+    send_reply(d.reply_to, {.ask = d.ask, .refused = std::move(why), .depends_on = d.depends_on});
 }
 
 void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
   const bool ends = stopping(), confirms = shared_.journal.confirms();
   if (ends && confirms) why = why_it_ends(d);  // whatever the rules said, another node may know better
-  if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) {
-    d.on_answer({std::move(why), {}, false});
-    return;
-  }
+  if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return d.on_answer({std::move(why), {}, false});
   // Stands in for the delivery: where the journal lets go of it, it comes back and its caller is told that the node stops.
-  auto waiting = std::make_shared<delivery>();
-  waiting->shared = &shared_;
-  waiting->kind = delivery_kind::request;
+  auto waiting = std::make_shared<delivery>(shared_, delivery_kind::request);
   waiting->to = d.to;
   waiting->on_answer = std::move(d.on_answer);
   append_request barrier;
@@ -240,12 +230,10 @@ void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
   shared_.journal.append(std::move(barrier));
 }
 
-void message_dispatcher::reply(delivery& d, ask_reply answer) {
+void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket) {
   if (d.acknowledged) return;
   acknowledge(d);
-  answer.ask = d.ask;
-  answer.depends_on = d.depends_on;
-  send_to(d.reply_to, std::make_shared<ask_reply>(std::move(answer)));
+  send_reply(d.reply_to, {.ask = d.ask, .answer = std::move(answer), .depends_on = d.depends_on, .ticket = std::move(ticket)});
 }
 
 void message_dispatcher::deliver_again(delivery&& d) {
@@ -258,19 +246,10 @@ void message_dispatcher::deliver_again(delivery&& d) {
     again->acknowledged = true;
     return;
   }
-  if (++again->returns <= returns_max) {
-    deliver(std::move(again));
-    return;
-  }
-  switch (again->kind) {
-    case delivery_kind::request:
-    case delivery_kind::ask: refuse(*again, rejection::failed("The request could not be handled.")); break;
-    case delivery_kind::message:
-    case delivery_kind::undo:  // its lane takes it up again a little later
-      again->returns = 0;
-      park(std::move(again));
-      break;
-  }
+  if (++again->returns <= returns_max) return deliver(std::move(again));
+  if (!must_arrive(*again)) return refuse(*again, rejection::failed("The request could not be handled."));
+  again->returns = 0;
+  park(std::move(again));  // its lane takes it up again a little later
 }
 
 void message_dispatcher::park(delivery_ptr d) {
@@ -280,11 +259,8 @@ void message_dispatcher::park(delivery_ptr d) {
 
 std::vector<delivery_ptr> message_dispatcher::unpark(storage::lane where) {
   const std::lock_guard lock(parked_mutex_);
-  const auto at = parked_.find(where);
-  if (at == parked_.end()) return {};
-  auto found = std::move(at->second);
-  parked_.erase(at);
-  return found;
+  const auto found = parked_.extract(where);
+  return found ? std::move(found.mapped()) : std::vector<delivery_ptr>();
 }
 
 }  // namespace crema::actors

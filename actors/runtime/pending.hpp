@@ -22,7 +22,7 @@ namespace crema::actors {
 //
 // Problem: an asker that gives up (its actor or its bulkhead failed) cannot undo a step that its partner is only about to take. Asked
 // again, the partner would find it done, say so without recording anything, and then the undo would come. Solution: while a step waits,
-// nobody is told that nothing had to be done. One object a node; thread-safe.
+// nobody is told that nothing had to be done.
 class pending_holds {
  public:
   /// An aggregate without its key. Number 0: not known.
@@ -78,7 +78,7 @@ class pending_holds {
 //
 // Problem: until such a delivery is consumed, something of a refused request stands. Solution: it is never given up. Tried in vain as
 // often as any message, it waits aside, while its aggregate goes on, and is tried again with a growing back-off; here stands which these
-// are. Entered when it is sent, left when the record that consumes it is appended. One object a node; thread-safe.
+// are. Entered when it is sent, left when the record that consumes it is appended.
 class pending_undos {
  public:
   struct entry {
@@ -141,8 +141,8 @@ class pending_undos {
   std::atomic<std::size_t> stuck_count_{0};
 };
 
-// Why durable messages and notifications were not consumed when they were tried last: for people who ask what waits, nothing else rests on
-// it. What takes steps back has its own (actors/runtime/pending.hpp). One object a node; thread-safe.
+// Why durable messages and notifications were not consumed when they were tried last: for operators who ask what waits; nothing else
+// depends on it. Undos are in pending_undos.
 class failed_tries {
  public:
   struct entry {

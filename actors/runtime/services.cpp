@@ -17,6 +17,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       store(st),
       journal(j),
       metrics(m),
+      traces(r),
       faults(f),
       random(s.seed),
       first_sequence(j.durable()),
@@ -25,7 +26,6 @@ services::services(const system_declaration& declared, const runtime_settings& s
       contexts(declared.contexts.size()),
       books(declared, s.books_open_max, st),
       rejected_messages(m.make_counter("crema_messages_rejected_total", "Durable messages that their receiver's rules refused")),
-      spans(declared, t, random, r),
       dispatcher(*this),
       directory(declared.contexts.size(), s.partitions, s.place.shards) {
   const auto now = st.read();
@@ -47,6 +47,46 @@ services::services(const system_declaration& declared, const runtime_settings& s
     const auto known = s.contexts.find(c.name);
     context_settings_.push_back(known == s.contexts.end() ? context_settings{} : known->second);
   }
+}
+
+std::shared_ptr<storage::journal_record> services::new_record(storage::address subject) {
+  auto record = std::make_shared<storage::journal_record>();
+  record->at = record_time();
+  record->subject = std::move(subject);
+  return record;
+}
+
+void services::record_span(const ended_span& ended) {
+  const auto took = (ended.ended_us != 0 ? ended.ended_us : time.steady_us()) - ended.began_us;
+  if (!traces.wants(ended.own.sampled, ended.failed, took)) return;
+  telemetry::span s;
+  s.context = ended.own;
+  if (s.context.span_id == std::array<std::uint8_t, 8>{}) s.context.span_id = new_span_id(random);
+  s.parent = ended.parent;
+  s.kind = ended.kind;
+  s.what = ended.what;
+  s.where = system.contexts[ended.context].name;
+  s.id = ended.id;
+  s.start_us = ended.began_us;
+  s.duration_us = took;
+  s.failed = ended.failed;
+  s.note = ended.note;
+  s.http = ended.http;
+  traces.record(std::move(s));
+}
+
+void services::mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault) {
+  telemetry::span s;
+  s.context = at;
+  s.context.span_id = new_span_id(random);
+  s.parent = at.span_id;
+  s.kind = "mark";
+  s.what = what;
+  s.where = system.contexts[to.context].name;
+  s.id = to.id;
+  s.start_us = time.steady_us();
+  s.note = "fault=" + std::to_string(fault);
+  traces.record(std::move(s));
 }
 
 }  // namespace crema::actors

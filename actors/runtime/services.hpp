@@ -3,9 +3,13 @@
 // One object a node, alive until all actors are gone. Thread-safe.
 #pragma once
 
+#include <array>
 #include <atomic>
+#include <bit>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
@@ -18,15 +22,33 @@
 #include "actors/runtime/pending.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/runtime/reference_data.hpp"
-#include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/status.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "base/telemetry/trace.hpp"
 #include "behaviors/core/declaration.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/homes.hpp"
 
 namespace crema::actors {
+
+/// A step of a trace that has ended. Times are steady.
+struct ended_span {
+  std::string_view kind, what;
+  std::uint16_t context = 0;  ///< where …
+  std::uint64_t id = 0;       ///< … and who
+  trace_context own;          ///< a span id of all zero: it has no children, and gets one
+  std::array<std::uint8_t, 8> parent{};
+  std::int64_t began_us = 0;
+  std::int64_t ended_us = 0;  ///< 0: now
+  bool failed = false;
+  std::string_view note = {};
+  std::shared_ptr<const http_exchange> http = {};
+};
+
+inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
+  return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
+}
 
 struct services {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
@@ -39,6 +61,7 @@ struct services {
   storage::store& store;
   actors::journal& journal;
   telemetry::metrics& metrics;
+  telemetry::trace_ring& traces;
   fault_board& faults;
   alignas(64) random_source random;
   read_elsewhere read;  ///< set before any actor runs, as the next three
@@ -63,14 +86,13 @@ struct services {
   alignas(64) telemetry::counter rejected_messages;
 
   // Last: a delivery that dies with them still counts above.
-  span_recorder spans;
   message_dispatcher dispatcher;
   actors::directory directory;
 
   storage::lane lane_of(const storage::address& a) const noexcept {
     return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
   }
-  /// Where a command's receiver lives, who is found by his key or by a number that is not the sender's.
+  /// Where the receiver of a command lives that is found by its key, or by a number that is not the sender's.
   shard_id shard_of(const storage::address& to, const value& command) const {
     const auto& receiver = system.contexts[to.context];
     if (receiver.key_of == nullptr) return homes->of(to.context, to.id);
@@ -91,6 +113,8 @@ struct services {
     } while (!last_record_ms_.compare_exchange_weak(last, now, std::memory_order_relaxed));
     return {now};
   }
+  /// A record of this moment, for the caller to fill.
+  std::shared_ptr<storage::journal_record> new_record(storage::address subject);
   /// What a rule is told beside its state and its command.
   given circumstances(std::uint64_t id, bool exists, std::span<const value> replies, lookups& look_up) {
     const auto now = record_time();
@@ -108,6 +132,11 @@ struct services {
     while (!last.compare_exchange_weak(before, next_number(before, settings.place))) {}
     return next_number(before, settings.place);
   }
+
+  /// Hands it to `traces`, where it is wanted.
+  void record_span(const ended_span& ended);
+  /// An injected fault struck a delivery to `to` that carries `what`, in the span `at`. Always kept.
+  void mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault);
 
  private:
   std::atomic<std::int64_t> last_record_ms_{0};

@@ -24,21 +24,22 @@ struct circuit_opening {
   std::string last_error;          ///< of the calls that failed; empty: they were only slow
 };
 
-class last_opening {
+/// A value that any thread may read or replace.
+template <class T>
+class synchronized {
  public:
-  void set(circuit_opening o) {
+  T get() const {
     const std::lock_guard lock(mutex_);
-    opening_ = std::move(o);
+    return value_;
   }
-  /// Nothing: it was closed all the time.
-  std::optional<circuit_opening> get() const {
+  void set(T next) {
     const std::lock_guard lock(mutex_);
-    return opening_;
+    value_ = std::move(next);
   }
 
  private:
   mutable std::mutex mutex_;
-  std::optional<circuit_opening> opening_;
+  T value_;
 };
 
 /// What a bulkhead shows of itself.
@@ -46,7 +47,7 @@ struct bulkhead_status {
   std::atomic<circuit_state> state{circuit_state::closed};
   std::atomic<std::uint32_t> calls{0}, window_failed{0}, window_slow{0}, in_flight{0}, queued{0};
   std::atomic<std::uint64_t> passed{0}, refused{0}, timed_out{0}, failed{0};
-  last_opening opening;
+  synchronized<std::optional<circuit_opening>> opening;  ///< the last one; nothing: it was closed all the time
 };
 
 /// One context's live figures.
@@ -77,8 +78,6 @@ struct scrub_status {
   std::atomic<std::uint64_t> bytes{0}, rounds{0};
   std::atomic<std::uint64_t> damaged{0};  ///< places found by the last whole round or, where those are more, by the present one so far
 };
-
-// The supervision tree as operators see it. Thread-safe.
 
 /// The supervision tree as it stands, by path ("payment/partition-3"). Changes when an actor starts, fails or stops: rarely.
 class supervision_board {

@@ -37,21 +37,24 @@ caf::behavior context_supervisor::make_behavior() {
 
 std::vector<supervisor::child> context_supervisor::children_of_context() {
   std::vector<child> all;
-  const auto add = [&](role is, std::uint16_t partition, std::string name) {
+  const auto add = [&](role is, std::uint16_t partition, std::string name, handle_slot* slot) {
     parts_.push_back({is, partition});
-    all.push_back({std::move(name)});
+    all.push_back({std::move(name), slot});
   };
-  const auto owned = [&](const auto& d) { return d.context == context_.index; };
-  add(role::bulkhead, 0, "bulkhead");
+  const auto own = context_.index;
+  const auto owned = [&](const auto& d) { return d.context == own; };
+  auto& slots = shared_.directory;
+  add(role::bulkhead, 0, "bulkhead", &slots.bulkhead(own));
   if (context_.state != nullptr)
-    for (std::uint16_t p = 0; p < shared_.settings.partitions; ++p) add(role::partition, p, "partition-" + std::to_string(p));
-  if (std::any_of(shared_.system.views.begin(), shared_.system.views.end(), owned))
-    add(role::projector, storage::view_partition, "projector");
-  if (std::any_of(shared_.system.notifications.begin(), shared_.system.notifications.end(), owned))
-    add(role::notifier, storage::notification_partition, "notifier");
+    for (std::uint16_t p = 0; p < shared_.settings.partitions; ++p)
+      add(role::partition, p, "partition-" + std::to_string(p), &slots.partition({own, p}));
+  if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", nullptr);
+  if (std::ranges::any_of(shared_.system.notifications, owned))
+    add(role::notifier, storage::notification_partition, "notifier", &slots.notifier(own));
   const auto here = shared_.settings.place;
   for (shard_id to = 0; to < here.shards && shared_.system.may_be_told_from_afar(context_); ++to)
-    if (to != here.shard) add(role::relay, storage::lane_to_shard(context_.index, to).partition, "relay-" + std::to_string(to));
+    if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
+      add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
   return all;
 }
 
@@ -62,40 +65,23 @@ void context_supervisor::on_exit() {
   finish_switch();
 }
 
-// Whoever is left of it can write no more; what is under way comes back and is refused or waits on disk.
+// What is left of it can write no more; what is under way comes back and is refused or waits on disk.
 void context_supervisor::fence_off(std::size_t i) {
   unregister(i);
   if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch({context_.index, parts_[i].partition}, shared_.random.next());
 }
 
-handle_slot* context_supervisor::slot_of(std::size_t i) {
-  switch (parts_[i].is) {
-    case role::bulkhead: return &shared_.directory.bulkhead(context_.index);
-    case role::partition: return &shared_.directory.partition({context_.index, parts_[i].partition});
-    case role::notifier: return &shared_.directory.notifier(context_.index);
-    case role::relay: return &shared_.directory.relay({context_.index, parts_[i].partition});
-    case role::projector: return nullptr;
-  }
-  return nullptr;
-}
-
-void context_supervisor::unregister(std::size_t i) {
-  if (auto* slot = slot_of(i)) slot->set({});
-}
-
 caf::actor context_supervisor::spawn_child(std::size_t i) {
   const fence guard{{context_.index, parts_[i].partition}, shared_.random.next()};
   if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch(guard.where, guard.epoch);
-  caf::actor handle;
   switch (parts_[i].is) {
-    case role::bulkhead: handle = spawn<bulkhead, caf::monitored>(shared_, context_); break;
-    case role::partition: handle = spawn<partition_supervisor, caf::monitored>(shared_, context_, guard); break;
-    case role::projector: handle = spawn<projector, caf::monitored>(shared_, context_, guard.epoch, projection_failures_); break;
-    case role::notifier: handle = spawn<notifier, caf::monitored>(shared_, context_, guard.epoch, sink_); break;
-    case role::relay: handle = spawn<relay, caf::monitored>(shared_, guard); break;
+    case role::bulkhead: return spawn<bulkhead, caf::monitored>(shared_, context_);
+    case role::partition: return spawn<partition_supervisor, caf::monitored>(shared_, context_, guard);
+    case role::projector: return spawn<projector, caf::monitored>(shared_, context_, guard, projection_failures_);
+    case role::notifier: return spawn<notifier, caf::monitored>(shared_, context_, guard, sink_);
+    case role::relay: return spawn<relay, caf::monitored>(shared_, guard);
   }
-  if (auto* slot = slot_of(i)) slot->set(handle);
-  return handle;
+  return {};
 }
 
 // A view that throws is the view's matter: tried poison_attempts times for each event, and never the end of its context.
@@ -107,10 +93,7 @@ bool context_supervisor::is_isolated(std::size_t i, const caf::error& reason) co
 
 void context_supervisor::switch_to(const switch_request& r) {
   switched_.push_back(r.done);
-  if (r.running == running_ && !is_stopping()) {
-    finish_switch();
-    return;
-  }
+  if (r.running == running_ && !is_stopping()) return finish_switch();
   running_ = r.running;
   if (is_stopping()) return;  // its children are on their way out already
   if (running_)
@@ -147,9 +130,7 @@ void context_supervisor::all_stopped() {
 }
 
 void context_supervisor::finish_switch() {
-  auto waiting = std::move(switched_);
-  switched_.clear();
-  for (const auto& tell : waiting)
+  for (const auto& tell : std::exchange(switched_, {}))
     if (tell) tell();
 }
 

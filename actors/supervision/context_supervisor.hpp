@@ -37,7 +37,6 @@ class context_supervisor : public supervisor {
 
   std::vector<child> children_of_context();
   caf::actor spawn_child(std::size_t i) override;
-  void unregister(std::size_t i) override;
   bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
   bool is_isolated(std::size_t i, const caf::error& reason) const override;
   void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
@@ -48,7 +47,6 @@ class context_supervisor : public supervisor {
   void stop_context();
   void finish_switch();
   void fence_off(std::size_t i);
-  handle_slot* slot_of(std::size_t i);
 
   const context_declaration& context_;
   std::shared_ptr<notification_sink> sink_;

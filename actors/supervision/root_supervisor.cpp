@@ -10,11 +10,6 @@
 
 namespace crema::actors {
 
-namespace {
-constexpr const char *timers = "timers", *keeper_of_house = "housekeeper", *keeper_of_faults = "faults", *keeper_of_books = "bookkeeper",
-                     *from_other_shards = "arrivals";
-}
-
 root_supervisor::root_supervisor(caf::actor_config& cfg, services& shared, std::shared_ptr<notification_sink> sink,
                                  std::function<void(const std::string&)> give_up)
     : supervisor(cfg, shared, ""), sink_(std::move(sink)), give_up_(std::move(give_up)), wanted_(shared.system.contexts.size(), true) {}
@@ -24,11 +19,11 @@ root_supervisor::root_supervisor(caf::actor_config& cfg, services& shared, std::
 caf::behavior root_supervisor::make_behavior() {
   std::vector<child> all;
   for (const auto& c : shared_.system.contexts) all.push_back({c.name});
-  all.push_back({timers});
-  all.push_back({keeper_of_house});
-  if (!shared_.system.books.empty()) all.push_back({keeper_of_books});
-  if (shared_.settings.faults_enabled) all.push_back({keeper_of_faults});
-  if (shared_.settings.place.shards > 1) all.push_back({from_other_shards});
+  all.push_back({"timers", &shared_.directory.timers});
+  all.push_back({"housekeeper"});
+  if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
+  if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_keeper});
+  if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
   supervise(std::move(all));
   for (std::size_t i = 0; i < children().size(); ++i) start(i);
   return supervising(
@@ -50,34 +45,14 @@ void root_supervisor::on_exit() {
 
 caf::actor root_supervisor::spawn_child(std::size_t i) {
   if (is_context(i)) return spawn<context_supervisor, caf::monitored>(shared_, shared_.system.contexts[i], sink_, wanted_[i]);
-  if (children()[i].name == timers) {
-    auto handle = spawn<timer_service, caf::monitored>(shared_);
-    shared_.directory.timers.set(handle);
-    return handle;
-  }
-  if (children()[i].name == keeper_of_house) return spawn_housekeeper();
-  if (children()[i].name == keeper_of_books) return spawn<bookkeeper, caf::monitored>(shared_);
-  if (children()[i].name == from_other_shards) {
-    auto handle = spawn<arrivals, caf::monitored>(shared_);
-    shared_.directory.arrivals.set(handle);
-    return handle;
-  }
-  auto handle = spawn<fault_keeper, caf::monitored>(shared_);
-  shared_.directory.fault_keeper.set(handle);
-  return handle;
-}
-
-// It waits for the disk, so it has a thread of its own, where actors have threads at all.
-caf::actor root_supervisor::spawn_housekeeper() {
+  const auto& which = children()[i].name;
+  if (which == "timers") return spawn<timer_service, caf::monitored>(shared_);
+  if (which == "bookkeeper") return spawn<bookkeeper, caf::monitored>(shared_);
+  if (which == "arrivals") return spawn<arrivals, caf::monitored>(shared_);
+  if (which == "faults") return spawn<fault_keeper, caf::monitored>(shared_);
+  // It waits for the disk, so it has a thread of its own, where actors have threads at all.
   const bool by_hand = caf::get_or(config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
-  if (by_hand) return spawn<housekeeper, caf::monitored>(shared_);
-  return spawn<housekeeper, caf::monitored + caf::detached>(shared_);
-}
-
-void root_supervisor::unregister(std::size_t i) {
-  if (children()[i].name == timers) shared_.directory.timers.set({});
-  if (children()[i].name == keeper_of_faults) shared_.directory.fault_keeper.set({});
-  if (children()[i].name == from_other_shards) shared_.directory.arrivals.set({});
+  return by_hand ? spawn<housekeeper, caf::monitored>(shared_) : spawn<housekeeper, caf::monitored + caf::detached>(shared_);
 }
 
 void root_supervisor::escalate(std::size_t i) {

@@ -29,8 +29,6 @@ class root_supervisor : public supervisor {
 
  private:
   caf::actor spawn_child(std::size_t i) override;
-  caf::actor spawn_housekeeper();
-  void unregister(std::size_t i) override;
   void escalate(std::size_t i) override;
   std::string fault_target(std::size_t i) const override;
   bool is_context(std::size_t i) const { return i < shared_.system.contexts.size(); }

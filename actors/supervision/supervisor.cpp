@@ -4,23 +4,17 @@
 #include <caf/send.hpp>
 #include <limits>
 
-#include "actors/background/fault_keeper.hpp"
 #include "base/telemetry/log.hpp"
 
 namespace crema::actors {
-
-namespace {
-restart_policy without_limit(const runtime_settings& s) {
-  return {std::numeric_limits<std::uint32_t>::max(), s.restart_period, s.backoff_min, s.backoff_max};
-}
-}  // namespace
 
 supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string path)
     : base_actor(cfg),
       shared_(shared),
       path_(std::move(path)),
-      failures_(restart_policy(shared.settings)),
-      isolated_failures_(without_limit(shared.settings)) {}
+      failures_(shared.settings),
+      isolated_failures_(std::numeric_limits<std::uint32_t>::max(), shared.settings.restart_period, shared.settings.backoff_min,
+                         shared.settings.backoff_max) {}
 
 void supervisor::supervise(std::vector<child> children) {
   children_ = std::move(children);
@@ -40,6 +34,7 @@ void supervisor::on_exit() {
 void supervisor::start(std::size_t i) {
   auto& c = children_[i];
   c.handle = spawn_child(i);
+  if (c.slot != nullptr) c.slot->set(c.handle);
   show(c, "running");
   strike(i);
 }
@@ -51,6 +46,10 @@ void supervisor::stop(std::size_t i) {
   if (!c.handle) return;
   if (!std::exchange(c.stopping, true)) ++stopping_;
   anon_send_exit(c.handle, caf::exit_reason::user_shutdown);
+}
+
+void supervisor::unregister(std::size_t i) {
+  if (children_[i].slot != nullptr) children_[i].slot->set({});
 }
 
 void supervisor::show(const child& c, const std::string& state, milliseconds waits) {
@@ -89,14 +88,11 @@ void supervisor::on_failed(std::size_t i, const caf::error& reason) {
   if (!wait) {
     telemetry::log(telemetry::level::error, "too many restarts; the failure goes up the tree",
                    {{"child", path_ + c.name}, {"reason", c.last_failure}});
-    escalate(i);
-    return;
+    return escalate(i);
   }
   telemetry::log(telemetry::level::warn, "a supervised actor ended and is restarted",
                  {{"child", path_ + c.name}, {"reason", c.last_failure}, {"wait_ms", std::to_string(wait->count())}});
   send_after(this, *wait, restart_child{i});
 }
-
-void supervisor::escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }
 
 }  // namespace crema::actors

@@ -25,6 +25,7 @@ class supervisor : public base_actor {
  protected:
   struct child {
     std::string name;
+    handle_slot* slot = nullptr;  ///< where others find it while it runs; null: nobody sends to it
     caf::actor handle = {};
     std::uint64_t restarts = 0;
     std::string last_failure = {};
@@ -49,14 +50,14 @@ class supervisor : public base_actor {
   void start(std::size_t i);
   /// Asks it to end; all_stopped() is called when the last of those has.
   void stop(std::size_t i);
+  /// It is about to be ended, or has ended: nobody sends to it any more.
+  void unregister(std::size_t i);
   bool is_stopping() const noexcept { return stopping_ > 0; }
   const std::vector<child>& children() const noexcept { return children_; }
   /// An injected crash kills whom it names now, and again whenever it runs, as often as it may.
   void strike(std::size_t i);
 
   virtual caf::actor spawn_child(std::size_t i) = 0;
-  /// It is about to be ended, or has ended: nobody sends to it any more.
-  virtual void unregister(std::size_t) {}
   /// When the back-off of a failed one is over.
   virtual bool may_start(std::size_t) const { return true; }
   /// A failure that is nobody else's matter: the child is restarted, however often, and it counts for nobody's intensity.
@@ -64,7 +65,7 @@ class supervisor : public base_actor {
   virtual void count_failure(std::size_t) {}
   virtual void all_stopped() {}
   /// There were too many failures; `i` was the last.
-  virtual void escalate(std::size_t i);
+  virtual void escalate(std::size_t /*i*/) { quit(caf::exit_reason::unhandled_exception); }
   /// Under which name an injected crash finds it.
   virtual std::string fault_target(std::size_t i) const { return path_ + children_[i].name; }
 
