@@ -24,7 +24,7 @@
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/json.hpp"
 #include "behaviors/systems.hpp"
-#include "config/explain.hpp"
+#include "config/registry.hpp"
 #include "config/settings.hpp"
 #include "http/feed/event_feed.hpp"
 #include "http/handlers/mounts.hpp"

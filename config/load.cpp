@@ -1,20 +1,141 @@
-#include "config/load.hpp"
-
+// Where the values of settings come from: the file, the environment and flags. Declared in registry.hpp.
 #include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <limits>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
-#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
 
-#include "config/settings_file.hpp"
+#include "config/registry.hpp"
 
 namespace crema::config {
 
 namespace {
+
+constexpr std::size_t file_bytes_max = 1U << 20U;
+constexpr std::size_t depth_max = 16;
+
+struct file_line {
+  std::string name;  // "payment.bulkhead.callTimeoutMs"
+  setting value;
+  std::size_t line = 0;
+};
+
+// The parser tells no positions, so the input counts the lines while the parser takes it. When a key is reported, exactly the
+// text up to its closing quote has been taken.
+struct counting_iterator {
+  using iterator_category = std::input_iterator_tag;
+  using value_type = char;
+  using difference_type = std::ptrdiff_t;
+  using pointer = const char*;
+  using reference = const char&;
+
+  const char* at;
+  std::size_t* line;
+
+  reference operator*() const { return *at; }
+  counting_iterator& operator++() {
+    if (*at++ == '\n') ++*line;
+    return *this;
+  }
+  friend bool operator==(const counting_iterator&, const counting_iterator&) = default;
+};
+
+// Reads a settings file into a flat list of names, values and the lines that they stand on. Knows nothing of what is declared.
+// Each callback returns false, with `fault_` set, to stop the parser.
+class flattener : public nlohmann::json_sax<nlohmann::json> {
+ public:
+  // Throws config_error: not there, too long, not JSON (with its line), null or an object within a list.
+  std::vector<file_line> read(const std::filesystem::path& file) && {
+    std::ifstream in(file, std::ios::binary);
+    const std::string text{std::istreambuf_iterator<char>(in), {}};
+    if (!in.is_open() || in.bad()) throw config_error(file.string() + ": cannot be read");
+    if (text.size() > file_bytes_max) throw config_error(file.string() + ": is longer than " + std::to_string(file_bytes_max) + " bytes");
+    const counting_iterator begin{text.data(), &line_}, end{text.data() + text.size(), &line_};
+    if (nlohmann::json::sax_parse(begin, end, this, nlohmann::json::input_format_t::json, true, true)) return std::move(lines_);
+    throw config_error(file.string() + ":" + std::to_string(key_line_) + ": " + (name().empty() ? "" : name() + " ") + fault_);
+  }
+
+  bool null() override { return stop("is null; leave it out to have the default"); }
+  bool boolean(bool v) override { return put(v); }
+  bool number_integer(number_integer_t v) override { return put(static_cast<std::int64_t>(v)); }
+  bool number_unsigned(number_unsigned_t v) override {
+    // Beyond what a setting can hold: as a decimal it fails the type check of whole numbers, with the bounds named.
+    if (v > static_cast<number_unsigned_t>(std::numeric_limits<std::int64_t>::max())) return put(static_cast<double>(v));
+    return put(static_cast<std::int64_t>(v));
+  }
+  bool number_float(number_float_t v, const string_t&) override { return put(static_cast<double>(v)); }
+  bool string(string_t& v) override {
+    if (!list_) return put(v);
+    list_->push_back(v);
+    return true;
+  }
+  bool binary(binary_t&) override { return stop("is not text"); }
+
+  bool start_object(std::size_t) override {
+    if (list_) return stop("has an object in its list");
+    if (keys_.size() >= depth_max) return stop("is nested too deep");
+    keys_.emplace_back();
+    named_.emplace_back();
+    return true;
+  }
+  bool key(string_t& k) override {
+    keys_.back() = k;
+    key_line_ = line_;
+    return named_.back().insert(k).second || stop("is set twice in this file");
+  }
+  bool end_object() override {
+    keys_.pop_back();
+    named_.pop_back();
+    return true;
+  }
+  bool start_array(std::size_t) override {
+    if (list_ || keys_.empty()) return stop("has a list in its list");
+    list_.emplace();
+    return true;
+  }
+  bool end_array() override { return put(*std::exchange(list_, std::nullopt)); }
+  bool parse_error(std::size_t, const std::string&, const nlohmann::detail::exception& e) override {
+    std::string why = e.what();  // "[json.exception.parse_error.101] parse error at line 3, column 5: …"
+    if (const auto end = why.find("] "); end != std::string::npos) why.erase(0, end + 2);
+    key_line_ = line_;
+    keys_.clear();
+    return stop("is not JSON: " + why);
+  }
+
+ private:
+  std::string name() const {
+    std::string out;
+    for (const auto& k : keys_) out += (&k == keys_.data() ? "" : ".") + k;
+    return out;
+  }
+  bool put(setting v) {
+    if (list_) return stop("has something else than texts in its list");
+    if (keys_.empty()) return stop("is not an object");
+    lines_.push_back({name(), std::move(v), key_line_});
+    return true;
+  }
+  bool stop(std::string why) {
+    fault_ = std::move(why);
+    return false;
+  }
+
+  std::size_t line_ = 1, key_line_ = 1;
+  std::vector<std::string> keys_;
+  std::vector<std::set<std::string>> named_;  // in each open object
+  std::optional<std::vector<std::string>> list_;
+  std::vector<file_line> lines_;
+  std::string fault_;
+};
 
 constexpr std::string_view environment_prefix = "CREMA_";
 constexpr std::string_view file_suffix = "File";
@@ -53,10 +174,7 @@ std::vector<std::string> split(std::string_view s) {
 // A value from an environment variable or a flag; nothing where it is not of the type at all.
 std::optional<setting> from_text(const declaration& d, std::string_view s) {
   switch (d.type) {
-    case kind::boolean:
-      if (s == "true") return true;
-      if (s == "false") return false;
-      return std::nullopt;
+    case kind::boolean: return s == "true" || s == "false" ? std::optional<setting>(s == "true") : std::nullopt;
     case kind::integer: return number_from<std::int64_t>(s);
     case kind::decimal: return number_from<double>(s);
     case kind::list: return split(s);
@@ -101,7 +219,7 @@ class loader {
 
   void take_file(const std::filesystem::path& file) {
     std::set<std::string, std::less<>> seen;
-    for (const auto& line : read_settings_file(file)) {
+    for (const auto& line : flattener().read(file)) {
       const auto origin = file.string() + ":" + std::to_string(line.line);
       const auto [d, is_path] = declared(line.name, origin);
       if (!seen.insert(d->name).second) throw config_error(origin + ": " + shown(line.name) + " is set twice in this file");
@@ -128,16 +246,17 @@ class loader {
     }
   }
 
-  void take_flags(const std::vector<flag>& flags) {
-    for (const auto& f : flags) take_text(f.name, f.value, f.origin);
+  void take_text(std::string_view name, const std::string& value, const std::string& origin) {
+    const auto [d, is_path] = declared(name, origin);
+    if (is_path)
+      take_secret(*d, value, origin);
+    else
+      put(*d, from_text(*d, value), value, origin);
   }
 
   values finish() && {
     for (const auto& is_fine : result_.declared().checks())
-      if (const auto fault = is_fine(result_)) {
-        const auto name = fault->substr(0, fault->find(' '));
-        throw config_error(result_.origin(name) + ": " + *fault);
-      }
+      if (const auto fault = is_fine(result_)) throw config_error(result_.origin(fault->substr(0, fault->find(' '))) + ": " + *fault);
     return std::move(result_);
   }
 
@@ -151,14 +270,6 @@ class loader {
     const auto near = all.nearest(name);
     throw config_error(origin + ": " + shown(name) + " is not a setting; " +
                        (near.empty() ? "see crema config explain" : "the nearest is " + std::string(near)));
-  }
-
-  void take_text(std::string_view name, const std::string& value, const std::string& origin) {
-    const auto [d, is_path] = declared(name, origin);
-    if (is_path)
-      take_secret(*d, value, origin);
-    else
-      put(*d, from_text(*d, value), value, origin);
   }
 
   void take_secret(const declaration& d, const std::string& path, const std::string& origin) {
@@ -184,7 +295,7 @@ class loader {
   }
 
   void put(const declaration& d, std::optional<setting> value, std::string_view written, const std::string& origin) {
-    auto fault = value ? fault_of(d, *value) : std::optional("must be " + bounds_text(d));
+    auto fault = value && in_bounds(d, *value) ? std::nullopt : std::optional("must be " + bounds_text(d));
     if (!fault && d.secret) fault = fault_of_secret(*value);
     if (fault) throw config_error(origin + ": " + d.name + " is " + (d.secret ? "set" : "\"" + shown(written) + "\"") + ", but " + *fault);
     result_.entries_.insert_or_assign(d.name, values::entry{std::move(*value), origin});
@@ -203,10 +314,8 @@ class loader {
     }
     const bool meant = name.find("__") != std::string::npos;
     const auto near = result_.declared().nearest(dotted);
-    std::string squeezed;  // CREMA_HTTP_LISTEN for CREMA_HTTP__LISTEN
-    for (const char c : environment_name(near))
-      if (c != '_') squeezed += c;
-    std::string written = name;
+    auto squeezed = environment_name(near), written = name;  // CREMA_HTTP_LISTEN for CREMA_HTTP__LISTEN
+    std::erase(squeezed, '_');
     std::erase(written, '_');
     if (!meant && (near.empty() || written != squeezed)) return;
     throw config_error(shown(name) + " is not a setting; " +
@@ -233,25 +342,12 @@ const values::entry& values::at(std::string_view name) const {
   return found->second;
 }
 
-template <class T>
-const T& values::get_as(std::string_view name) const {
-  const auto* v = std::get_if<T>(&at(name).value);
-  if (v == nullptr) throw std::logic_error("the setting is of another type: " + std::string(name));
-  return *v;
-}
-
-bool values::get_bool(std::string_view name) const { return get_as<bool>(name); }
-std::int64_t values::get_int(std::string_view name) const { return get_as<std::int64_t>(name); }
-double values::get_decimal(std::string_view name) const { return get_as<double>(name); }
-const std::string& values::get_text(std::string_view name) const& { return get_as<std::string>(name); }
-const std::vector<std::string>& values::get_list(std::string_view name) const { return get_as<std::vector<std::string>>(name); }
-
 values load(const registry& declared, const sources& from) {
   loader l(declared);
   l.take_standard_variables(from.environment);
   if (!from.file.empty()) l.take_file(from.file);
   l.take_environment(from.environment);
-  l.take_flags(from.flags);
+  for (const auto& f : from.flags) l.take_text(f.name, f.value, f.origin);
   return std::move(l).finish();
 }
 

@@ -4,10 +4,9 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <nlohmann/json.hpp>
 #include <numeric>
 #include <stdexcept>
-
-#include "config/load.hpp"
 
 namespace crema::config {
 
@@ -44,73 +43,59 @@ bool accepted(const declaration& d, std::string_view s) {
   return static_cast<std::int64_t>(s.size()) <= text_bytes_max && (!d.accepts || d.accepts(s));
 }
 
-bool in_bounds(const declaration& d, const setting& v) {
-  switch (d.type) {
-    case kind::boolean: return true;
-    case kind::integer: {
-      const auto n = std::get<std::int64_t>(v);
-      return n >= d.min && n <= d.max && (!d.power_of_two || (n > 0 && (n & (n - 1)) == 0));
-    }
-    case kind::decimal: {
-      const auto n = std::get<double>(v);
-      return n >= static_cast<double>(d.min) && n <= static_cast<double>(d.max);  // false for a NaN
-    }
-    case kind::text: {
-      const auto& s = std::get<std::string>(v);
-      return std::cmp_greater_equal(s.size(), d.min) && std::cmp_less_equal(s.size(), d.max) && accepted(d, s);
-    }
-    case kind::list: {
-      const auto& items = std::get<std::vector<std::string>>(v);
-      return std::cmp_less_equal(items.size(), d.max) &&
-             std::all_of(items.begin(), items.end(), [&](const auto& i) { return accepted(d, i); });
-    }
-    case kind::choice: break;
-  }
-  return std::find(d.choices.begin(), d.choices.end(), std::get<std::string>(v)) != d.choices.end();
+constexpr std::string_view hidden = "********";
+
+std::string_view section_of(std::string_view name) { return name.substr(0, name.find('.')); }
+
+std::string_view name_of(kind k) {
+  constexpr std::array<std::string_view, 6> names{"boolean", "integer", "decimal", "text", "list", "choice"};
+  return names[static_cast<std::size_t>(k)];
 }
 
-declaration make(std::string name, kind type, std::string meaning, std::int64_t min = 0, std::int64_t max = 0) {
-  declaration d;
-  d.name = std::move(name);
-  d.type = type;
-  d.meaning = std::move(meaning);
-  d.min = min;
-  d.max = max;
-  return d;
+std::string shown(const declaration& d, const setting& v) {
+  const auto written = value_text(v);
+  if (written.empty()) return "(empty)";
+  if (d.secret) return std::string(hidden);
+  return d.unit.empty() ? written : written + " " + d.unit;
+}
+
+nlohmann::json to_json(const declaration& d, const setting& v) {
+  if (d.secret && !value_text(v).empty()) return hidden;
+  return std::visit([](const auto& x) { return nlohmann::json(x); }, v);
 }
 
 }  // namespace
 
-declaration boolean(std::string name, std::string meaning) { return make(std::move(name), kind::boolean, std::move(meaning)); }
+declaration boolean() { return {.type = kind::boolean}; }
+declaration secret() { return {.type = kind::text, .max = text_bytes_max, .secret = true}; }
 
-declaration integer(std::string name, std::int64_t min, std::int64_t max, std::string meaning) {
-  return make(std::move(name), kind::integer, std::move(meaning), min, max);
+declaration integer(std::int64_t min, std::int64_t max, std::string_view unit) {
+  return {.type = kind::integer, .min = min, .max = max, .unit = std::string(unit)};
 }
 
-declaration decimal(std::string name, std::int64_t min, std::int64_t max, std::string meaning) {
-  return make(std::move(name), kind::decimal, std::move(meaning), min, max);
+declaration decimal(std::int64_t min, std::int64_t max, std::string_view unit) {
+  return {.type = kind::decimal, .min = min, .max = max, .unit = std::string(unit)};
 }
 
-declaration text(std::string name, std::string meaning) { return make(std::move(name), kind::text, std::move(meaning), 0, text_bytes_max); }
-
-declaration list(std::string name, std::string meaning) { return make(std::move(name), kind::list, std::move(meaning), 0, list_items_max); }
-
-declaration choice(std::string name, std::vector<std::string> choices, std::string meaning) {
-  auto d = make(std::move(name), kind::choice, std::move(meaning));
-  d.choices = std::move(choices);
-  return d;
+declaration text(std::string_view form, declaration::predicate accepts) {
+  return {.type = kind::text, .max = text_bytes_max, .form = std::string(form), .accepts = std::move(accepts)};
 }
 
-registry& registry::add(declaration d, setting by_default) {
+declaration list(std::string_view form, declaration::predicate accepts) {
+  return {.type = kind::list, .max = list_items_max, .form = std::string(form), .accepts = std::move(accepts)};
+}
+
+void registry::add(const std::string& name, declaration d, std::string_view meaning, setting by_default) {
+  if (find(name) != nullptr) throw std::logic_error("the setting " + name + " is declared twice");
+  if (!in_bounds(d, by_default)) throw std::logic_error("the default of the setting " + name + " must be " + bounds_text(d));
+  d.name = name;
+  d.meaning = meaning;
   d.default_value = std::move(by_default);
-  if (find(d.name) != nullptr) throw std::logic_error("the setting " + d.name + " is declared twice");
-  if (const auto fault = fault_of(d, d.default_value)) throw std::logic_error("the default of the setting " + d.name + " " + *fault);
   all_.push_back(std::move(d));
-  return *this;
 }
 
-registry& registry::require_ordered(const std::string& lower_name, const std::string& upper_name) {
-  return require([lower_name, upper_name](const values& v) -> std::optional<std::string> {
+void registry::require_ordered(const std::string& lower_name, const std::string& upper_name) {
+  require([lower_name, upper_name](const values& v) -> std::optional<std::string> {
     const auto low = v.get_int(lower_name);
     const auto high = v.get_int(upper_name);
     if (low <= high) return std::nullopt;
@@ -177,8 +162,7 @@ std::string value_text(const setting& v) {
   if (const auto* n = std::get_if<std::int64_t>(&v)) return std::to_string(*n);
   if (const auto* n = std::get_if<double>(&v)) {
     std::array<char, 32> digits{};
-    const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), *n);
-    return {digits.data(), end};
+    return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), *n).ptr};
   }
   if (const auto* s = std::get_if<std::string>(&v)) return *s;
   std::string out;
@@ -186,9 +170,72 @@ std::string value_text(const setting& v) {
   return out;
 }
 
-std::optional<std::string> fault_of(const declaration& d, const setting& v) {
-  if (in_bounds(d, v)) return std::nullopt;
-  return "must be " + bounds_text(d);
+bool in_bounds(const declaration& d, const setting& v) {
+  switch (d.type) {
+    case kind::boolean: return true;
+    case kind::integer: {
+      const auto n = std::get<std::int64_t>(v);
+      return n >= d.min && n <= d.max && (!d.power_of_two || (n > 0 && (n & (n - 1)) == 0));
+    }
+    case kind::decimal: {
+      const auto n = std::get<double>(v);
+      return n >= static_cast<double>(d.min) && n <= static_cast<double>(d.max);  // false for a NaN
+    }
+    case kind::text: {
+      const auto& s = std::get<std::string>(v);
+      return std::cmp_greater_equal(s.size(), d.min) && std::cmp_less_equal(s.size(), d.max) && accepted(d, s);
+    }
+    case kind::list: {
+      const auto& items = std::get<std::vector<std::string>>(v);
+      return std::cmp_less_equal(items.size(), d.max) &&
+             std::all_of(items.begin(), items.end(), [&](const auto& i) { return accepted(d, i); });
+    }
+    case kind::choice: break;
+  }
+  return std::find(d.choices.begin(), d.choices.end(), std::get<std::string>(v)) != d.choices.end();
+}
+
+std::string explain_text(const values& v) {
+  std::string out = "A change to any setting takes effect at the next start. Order: default < file < environment < flags.\n";
+  std::string_view section;
+  for (const auto& d : v.declared().all()) {
+    if (section_of(d.name) != section) {
+      section = section_of(d.name);
+      out += "\n[" + std::string(section) + "]\n";
+    }
+    out += d.name + " = " + shown(d, v.get(d.name)) + "    (" + v.origin(d.name) + ")\n";
+    out += "    " + d.meaning + '\n';
+    out += "    " + bounds_text(d) + "; default " + shown(d, d.default_value);
+    if (d.fixed_at_creation) out += "; fixed when the data directory is made";
+    out += "; " + environment_name(d.name);
+    for (const auto& variable : d.also_from) out += ", else " + variable.name;
+    out += '\n';
+    if (d.secret) out += "    " + d.name + "File: the path of a file that holds it.\n";
+  }
+  return out;
+}
+
+nlohmann::json explain_json(const values& v) {
+  auto out = nlohmann::json::array();
+  for (const auto& d : v.declared().all()) {
+    nlohmann::json one{{"name", d.name},
+                       {"type", name_of(d.type)},
+                       {"meaning", d.meaning},
+                       {"default", to_json(d, d.default_value)},
+                       {"bounds", bounds_text(d)},
+                       {"value", to_json(d, v.get(d.name))},
+                       {"origin", v.origin(d.name)},
+                       {"environment", environment_name(d.name)},
+                       {"secret", d.secret},
+                       {"restart", true},
+                       {"fixedAtCreation", d.fixed_at_creation}};
+    if (d.type == kind::integer || d.type == kind::decimal) one.update({{"min", d.min}, {"max", d.max}});
+    for (const auto& variable : d.also_from) one["alsoFrom"].push_back(variable.name);
+    if (!d.unit.empty()) one["unit"] = d.unit;
+    if (!d.choices.empty()) one["choices"] = d.choices;
+    out.push_back(std::move(one));
+  }
+  return out;
 }
 
 }  // namespace crema::config

@@ -1,10 +1,17 @@
 // What the parts of a node are told: each one's own struct, filled from the settings that settings.cpp binds to the members.
 //
-// For who puts a node together (app/commands/); a part gets its struct and knows nothing of this.
+// For app/commands/, which puts a node together; a part gets its struct and knows nothing of this.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <filesystem>
+#include <stdexcept>
 #include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
 
 #include "actors/settings.hpp"
 #include "app/kafka/settings.hpp"
@@ -16,12 +23,97 @@
 #include "base/telemetry/trace.hpp"
 #include "behaviors/core/declaration.hpp"
 #include "cluster/settings.hpp"
-#include "config/binder.hpp"
+#include "config/registry.hpp"
 #include "http/feed/settings.hpp"
 #include "http/settings.hpp"
 #include "storage/node_store.hpp"
 
 namespace crema::config {
+
+/// Ties a setting to the member that it fills, so that each is written once: name, bounds, unit and meaning where it is bound
+/// (settings.cpp), the default as the member's initializer.
+///
+/// What binds the members of a struct is run in two ways: over a registry it declares the settings, over values it fills the members.
+class binder {
+ public:
+  explicit binder(registry& to_declare) : registry_(&to_declare) {}
+  explicit binder(const values& to_take) : values_(&to_take) {}
+
+  /// A bool, a number, a text, a list of texts, or a duration, which the setting counts in its unit.
+  template <class T>
+  void operator()(T& member, const std::string& name, declaration d, std::string_view meaning) const {
+    d.name = name;
+    if (registry_ == nullptr) return assign(member, values_->get(name), d);
+    registry_->add(name, d, meaning, setting_of(member, d));
+  }
+
+  /// An enumeration, or a bool that has names of its own.
+  template <class T>
+  void choice(T& member, const std::string& name, const std::vector<std::pair<std::string, T>>& choices, std::string_view meaning) const {
+    if (registry_ == nullptr) {
+      member = std::find_if(choices.begin(), choices.end(), [&](const auto& c) { return c.first == values_->get_text(name); })->second;
+      return;
+    }
+    declaration d{.type = kind::choice};
+    for (const auto& c : choices) d.choices.push_back(c.first);
+    const auto present = std::find_if(choices.begin(), choices.end(), [&](const auto& c) { return c.second == member; });
+    registry_->add(name, std::move(d), meaning, present->first);
+  }
+
+  /// A further member for a setting that is bound already. Its default must be the same: anything else is a bug (std::logic_error).
+  template <class T>
+  void also(T& member, const std::string& name) const {
+    if (registry_ == nullptr) return assign(member, values_->get(name), *values_->declared().find(name));
+    const auto& d = *registry_->find(name);
+    if (setting_of(member, d) != d.default_value) throw std::logic_error("two members that " + name + " fills have different defaults");
+  }
+
+  void require_ordered(const std::string& lower, const std::string& upper) const {
+    if (registry_ != nullptr) registry_->require_ordered(lower, upper);
+  }
+
+ private:
+  template <class T>
+  static constexpr bool is_duration = requires {
+    typename T::period;
+  };
+
+  static std::chrono::nanoseconds unit_of(const declaration& d) {
+    using namespace std::chrono_literals;
+    if (d.unit == "µs") return 1us;
+    if (d.unit == "ms") return 1ms;
+    if (d.unit == "s") return 1s;
+    if (d.unit == "hours") return 1h;
+    throw std::logic_error("the setting " + d.name + " fills a duration, but is not in a unit of time");
+  }
+
+  template <class T>
+  static setting setting_of(const T& member, const declaration& d) {
+    if constexpr (is_duration<T>)
+      return std::int64_t{member / unit_of(d)};
+    else if constexpr (std::is_arithmetic_v<T> && !std::is_same_v<T, bool>)
+      return d.type == kind::decimal ? setting(static_cast<double>(member)) : setting(static_cast<std::int64_t>(member));
+    else if constexpr (std::is_same_v<T, std::filesystem::path>)
+      return member.string();
+    else
+      return member;
+  }
+
+  template <class T>
+  static void assign(T& member, const setting& from, const declaration& d) {
+    if constexpr (is_duration<T>)
+      member = std::chrono::duration_cast<T>(std::get<std::int64_t>(from) * unit_of(d));
+    else if constexpr (std::is_arithmetic_v<T> && !std::is_same_v<T, bool>)
+      member = d.type == kind::decimal ? static_cast<T>(std::get<double>(from)) : static_cast<T>(std::get<std::int64_t>(from));
+    else if constexpr (std::is_same_v<T, std::filesystem::path>)
+      member = std::get<std::string>(from);
+    else
+      member = std::get<T>(from);
+  }
+
+  registry* registry_ = nullptr;
+  const values* values_ = nullptr;
+};
 
 enum class notify_adapter : std::uint8_t { log, webhook, smtp };
 

@@ -1,14 +1,19 @@
 #include "config/text_formats.hpp"
 
+#include <arpa/inet.h>
+
+#include <cctz/time_zone.h>
 #include <phonenumbers/phonenumberutil.h>
 #include <unicode/ucurr.h>
 #include <unicode/uloc.h>
-
 #include <algorithm>
 #include <cctype>
+#include <charconv>
+#include <chrono>
+#include <optional>
+#include <string>
 
-#include "config/load.hpp"
-#include "config/time_zone.hpp"
+#include "config/registry.hpp"
 
 namespace crema::config {
 
@@ -85,6 +90,19 @@ bool has_phone_numbers(const record_type* type) {
   return std::any_of(type->fields.begin(), type->fields.end(), [](const auto& f) { return f.format == text_format::phone_number; });
 }
 
+// cctz also takes the path of a file, and "localtime". Those may mean another zone on each node.
+std::optional<cctz::time_zone> find_time_zone(const std::string& name) {
+  if (name.empty() || name[0] < 'A' || name[0] > 'Z' || name.find_first_of(".:") != std::string::npos) return std::nullopt;
+  cctz::time_zone zone;
+  return cctz::load_time_zone(name, &zone) ? std::optional(zone) : std::nullopt;
+}
+
+bool is_number_up_to(std::string_view s, unsigned max) {
+  unsigned n = 0;
+  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), n);
+  return error == std::errc{} && end == s.data() + s.size() && n <= max;
+}
+
 }  // namespace
 
 bool is_country(std::string_view code) {
@@ -110,5 +128,83 @@ text_formats formats_of(const system_declaration& system, std::string country) {
             return std::string(text);
           }};
 }
+
+bool is_time_zone(std::string_view name) { return find_time_zone(std::string(name)).has_value(); }
+
+std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
+  const auto zone = find_time_zone(name);
+  if (!zone) throw config_error("shop.timeZone: this machine knows no time zone '" + name + "'");
+  return [zone = *zone](timestamp t) -> timestamp {
+    using namespace std::chrono;
+    // Every decision asks, and mostly what the one before has asked.
+    thread_local std::optional<std::pair<cctz::time_zone, sys_seconds>> asked;
+    thread_local int offset = 0;
+    if (const std::pair now(zone, floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))); now != asked) {
+      offset = zone.lookup(now.second).offset;
+      asked = now;
+    }
+    return {t.ms + offset * 1000LL};
+  };
+}
+
+bool is_host_and_port(std::string_view s) {
+  const auto colon = s.rfind(':');
+  if (colon == std::string_view::npos || colon == 0) return false;
+  const auto host = s.substr(0, colon);
+  const bool bare_v6 = host.find(':') != std::string_view::npos && !(host.starts_with('[') && host.ends_with(']'));
+  return !bare_v6 && host.find_first_of(" /\t") == std::string_view::npos && is_number_up_to(s.substr(colon + 1), 65535);
+}
+
+bool is_address_or_network(std::string_view s) {
+  const auto slash = std::min(s.find('/'), s.size());
+  const std::string address(s.substr(0, slash));
+  in6_addr parsed{};
+  const bool v4 = ::inet_pton(AF_INET, address.c_str(), &parsed) == 1;
+  if (!v4 && ::inet_pton(AF_INET6, address.c_str(), &parsed) != 1) return false;
+  return slash == s.size() || is_number_up_to(s.substr(slash + 1), v4 ? 32 : 128);
+}
+
+bool is_origin(std::string_view s) {
+  if (s == "*") return true;
+  const auto end = s.find("://");
+  if (end == 0 || end == std::string_view::npos) return false;
+  const auto host = s.substr(end + 3);
+  return !host.empty() && s.find_first_of("/ \t?#@*\"", end + 3) == std::string_view::npos &&
+         std::none_of(s.begin(), s.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
+}
+
+bool is_http_url(std::string_view s) { return s.empty() || s.starts_with("http://") || s.starts_with("https://"); }
+bool is_assignment(std::string_view s) { return s.find('=') != std::string_view::npos && s.front() != '='; }
+bool is_rate_of_role(std::string_view s) {
+  const auto equals = s.find('=');
+  if (equals == 0 || equals == std::string_view::npos) return false;
+  const auto rate = s.substr(equals + 1);
+  return !rate.starts_with('0') && is_number_up_to(rate, 1000000);
+}
+bool is_plain_name(std::string_view s) {
+  constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
+  return s.size() <= 63 && s.find_first_not_of(allowed) == std::string_view::npos;
+}
+
+bool is_host(std::string_view s) {
+  const auto is_other = [](char c) { return !is_plain_name({&c, 1}) && c != '.' && c != ':'; };
+  return !s.empty() && s.size() <= 253 && s.front() != '.' && std::none_of(s.begin(), s.end(), is_other);
+}
+
+bool is_postgresql_url(std::string_view s) { return s.empty() || s.starts_with("postgresql://"); }
+
+bool has_password(std::string_view url) {
+  const auto scheme = url.find("://");
+  if (scheme == std::string_view::npos) return false;
+  const auto user = url.substr(scheme + 3, url.rfind('@') == std::string_view::npos ? 0 : url.rfind('@') - scheme - 3);
+  return user.find(':') != std::string_view::npos || url.find("password=") != std::string_view::npos;
+}
+
+bool is_loopback(std::string_view host_and_port) {
+  const auto host = host_and_port.substr(0, host_and_port.rfind(':'));
+  return host == "localhost" || host == "[::1]" || host.starts_with("127.");
+}
+
+bool is_directory_name(std::string_view s) { return !s.empty() && s.find('\0') == std::string_view::npos; }
 
 }  // namespace crema::config

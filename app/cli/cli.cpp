@@ -10,8 +10,8 @@
 #include "app/cli/remote.hpp"
 #include "app/cli/trace.hpp"
 #include "behaviors/core/json.hpp"
-#include "config/explain.hpp"
-#include "config/shapes.hpp"
+#include "config/registry.hpp"
+#include "config/text_formats.hpp"
 
 namespace crema::cli {
 

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "behaviors/core/record.hpp"
-#include "config/load.hpp"
 #include "config/registry.hpp"
 
 namespace crema::cli {

@@ -19,7 +19,6 @@
 #include "behaviors/core/permissions.hpp"
 #include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
-#include "config/time_zone.hpp"
 #include "storage/maintenance/maintenance.hpp"
 
 namespace crema::commands {

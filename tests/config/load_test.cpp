@@ -1,4 +1,4 @@
-#include "config/load.hpp"
+#include "config/registry.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -9,7 +9,6 @@
 #include <string>
 #include <type_traits>
 
-#include "config/explain.hpp"
 #include "tests/config/fixture.hpp"
 
 namespace crema::config::load_test {
@@ -32,7 +31,7 @@ std::string file_fault(const std::string& text) {
 TEST_CASE("settings: without any source each has its default") {
   const auto v = load(sample_settings(), {});
   CHECK(v.get_int("node.partitions") == 16);
-  CHECK(v.get_ms("payment.bulkhead.callTimeoutMs") == std::chrono::milliseconds(2000));
+  CHECK(v.get_int("payment.bulkhead.callTimeoutMs") == 2000);
   CHECK(v.get_bool("log.access"));
   CHECK(v.get_text("notify.adapter") == "log");
   CHECK(v.get_list("http.trustedProxies").empty());

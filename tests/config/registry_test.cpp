@@ -46,14 +46,14 @@ TEST_CASE("registry: two contexts behind one bulkhead share its settings") {
 
 TEST_CASE("registry: a name declared twice, or a default out of its own bounds, is a bug") {
   registry r;
-  r.add(integer("a.b", 0, 2, "One."), 1);
-  CHECK_THROWS_AS(r.add(integer("a.b", 0, 2, "One."), 1), std::logic_error);
-  CHECK_THROWS_AS(r.add(integer("a.c", 0, 2, "Three."), 3), std::logic_error);
+  r.add("a.b", integer(0, 2), "One.", 1);
+  CHECK_THROWS_AS(r.add("a.b", integer(0, 2), "One.", 1), std::logic_error);
+  CHECK_THROWS_AS(r.add("a.c", integer(0, 2), "Three.", 3), std::logic_error);
 }
 
 TEST_CASE("registry: decimals and lists keep their bounds") {
   registry r;
-  r.add(decimal("a.ratio", 0, 1, "A ratio.").in("of one"), 0.5);
+  r.add("a.ratio", decimal(0, 1, "of one"), "A ratio.", 0.5);
   CHECK(std::get<double>(load(r, {{}, {}, {{"a.ratio", "0.25", "--set"}}}).get("a.ratio")) == 0.25);
   CHECK_THROWS_AS(load(r, {{}, {}, {{"a.ratio", "1.5", "--set"}}}), config_error);
   CHECK_THROWS_AS(load(r, {{}, {}, {{"a.ratio", "nan", "--set"}}}), config_error);

@@ -1,6 +1,6 @@
 // The list of settings against the members that they fill.
 #include "config/settings.hpp"
-#include "config/shapes.hpp"
+#include "config/text_formats.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -93,20 +93,20 @@ TEST_CASE("settings: given a duration, when it is bound, then the setting counts
   std::chrono::milliseconds kept{7200000};
   registry r;
   const binder declare(r);
-  declare(kept, integer("a.keptHours", 1, 10, "How long.").in("hours"));
+  declare(kept, "a.keptHours", integer(1, 10, "hours"), "How long.");
   CHECK(std::get<std::int64_t>(r.find("a.keptHours")->default_value) == 2);
   const auto v = load(r, {{}, {}, {{"a.keptHours", "3", "--set"}}});
   const binder fill(v);
-  fill(kept, *r.find("a.keptHours"));
+  fill(kept, "a.keptHours", integer(1, 10, "hours"), "How long.");
   CHECK(kept == std::chrono::hours(3));
-  CHECK_THROWS_AS(declare(kept, integer("a.kept", 1, 10, "How long.")), std::logic_error);
+  CHECK_THROWS_AS(declare(kept, "a.kept", integer(1, 10), "How long."), std::logic_error);
 }
 
 TEST_CASE("settings: given two members of one setting, when their defaults differ, then that is a bug") {
   int one = 1, same = 1, other = 2;
   registry r;
   const binder bind(r);
-  bind(one, integer("a.b", 0, 2, "One."));
+  bind(one, "a.b", integer(0, 2), "One.");
   CHECK_NOTHROW(bind.also(same, "a.b"));
   CHECK_THROWS_AS(bind.also(other, "a.b"), std::logic_error);
 }

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "behaviors/systems.hpp"
-#include "config/load.hpp"
+#include "config/registry.hpp"
 #include "tests/support/source_directory.hpp"
 
 namespace crema::config::shipped_files_test {

@@ -1,10 +1,10 @@
 // Time zones as this machine's database has them.
-#include "config/time_zone.hpp"
+#include "config/text_formats.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "behaviors/core/json.hpp"
-#include "config/load.hpp"
+#include "config/registry.hpp"
 
 namespace crema::config::time_zone_test {
 

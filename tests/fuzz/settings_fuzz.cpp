@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "behaviors/systems.hpp"
-#include "config/load.hpp"
+#include "config/registry.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;
