@@ -11,13 +11,10 @@
 #include "actors/runtime/taking_turns.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/tables/finder_index.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/idempotency.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
-#include "storage/tables/spellings.hpp"
 
 namespace crema::actors {
 

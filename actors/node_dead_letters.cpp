@@ -3,7 +3,7 @@
 
 #include "actors/node_parts.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

@@ -6,7 +6,7 @@
 #include "actors/node_parts.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

@@ -9,7 +9,7 @@
 #include "actors/node_parts.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

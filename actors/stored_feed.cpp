@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "actors/node_parts.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/journal/record_head.hpp"
+#include "storage/journal/journal.hpp"
+#include "storage/journal/record.hpp"
 
 namespace crema::actors {
 

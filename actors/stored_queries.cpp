@@ -1,7 +1,7 @@
 #include "actors/stored_queries.hpp"
 
-#include "storage/journal/journal_reader.hpp"
-#include "storage/tables/spellings.hpp"
+#include "storage/journal/journal.hpp"
+#include "storage/tables/queries.hpp"
 
 namespace crema::actors {
 

@@ -6,7 +6,7 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 
 namespace crema::actors {
 

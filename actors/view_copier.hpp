@@ -15,7 +15,7 @@
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/view_copy.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/shown_records.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 

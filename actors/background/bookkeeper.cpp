@@ -1,7 +1,7 @@
 #include "actors/background/bookkeeper.hpp"
 
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "storage/tables/idempotency.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

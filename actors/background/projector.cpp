@@ -1,7 +1,7 @@
 #include "actors/background/projector.hpp"
 
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 
 namespace crema::actors {
 

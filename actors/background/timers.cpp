@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "actors/runtime/inbox.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

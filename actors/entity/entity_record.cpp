@@ -3,7 +3,7 @@
 
 #include "actors/entity/entity.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/tables/rows.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 

@@ -6,7 +6,7 @@
 #include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/text.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

@@ -25,7 +25,7 @@
 #include "actors/runtime/envelope.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {

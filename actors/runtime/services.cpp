@@ -1,8 +1,7 @@
 #include "actors/runtime/services.hpp"
 
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 

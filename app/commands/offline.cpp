@@ -20,7 +20,7 @@
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
-#include "storage/tables/spellings.hpp"
+#include "storage/tables/queries.hpp"
 
 namespace crema::commands {
 

@@ -9,7 +9,7 @@
 #include "actors/runtime/journal.hpp"
 #include "bench/micro/orders.hpp"
 #include "storage/node_store.hpp"
-#include "storage/tables/rows.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace {
 

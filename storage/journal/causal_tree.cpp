@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
-#include "storage/journal/history.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/queries.hpp"
 
 namespace crema::storage {
 

@@ -4,8 +4,6 @@
 
 #include <cstring>
 
-#include "storage/journal/record_head.hpp"
-
 namespace crema::storage {
 
 namespace {
@@ -38,23 +36,12 @@ void read_address(wire::reader& in, Address& a) {
   a.key = in.bytes();
 }
 
-address read_address(wire::reader& in) {
-  address a;
-  read_address(in, a);
-  return a;
-}
-
 void put_message_id(wire::writer& out, const message_id& id) {
   out.varint(id.sequence);
   out.varint(id.index);
 }
 
-message_id read_message_id(wire::reader& in) {
-  message_id id;
-  id.sequence = in.varint();
-  id.index = static_cast<std::uint32_t>(in.varint());
-  return id;
-}
+message_id read_message_id(wire::reader& in) { return {.sequence = in.varint(), .index = static_cast<std::uint32_t>(in.varint())}; }
 
 void put_ref(wire::writer& out, const outbox_ref& r) {
   out.varint(r.where.context);
@@ -63,15 +50,12 @@ void put_ref(wire::writer& out, const outbox_ref& r) {
 }
 
 outbox_ref read_ref(wire::reader& in) {
-  outbox_ref r;
-  r.where.context = static_cast<std::uint16_t>(in.varint());
-  r.where.partition = static_cast<std::uint16_t>(in.varint());
-  r.id = read_message_id(in);
-  return r;
+  const lane where{.context = static_cast<std::uint16_t>(in.varint()), .partition = static_cast<std::uint16_t>(in.varint())};
+  return {where, read_message_id(in)};
 }
 
 void put_key(wire::writer& out, const idempotency_key& k) {
-  out.raw({reinterpret_cast<const char*>(k.key.data()), k.key.size()});
+  out.raw(as_bytes(k.key));
   out.fixed64(k.fingerprint);
 }
 
@@ -101,7 +85,7 @@ void read_request(wire::reader& in, dead_letter& d) {
   if ((flags & request_has_key) != 0) d.idempotency = read_key(in);
 }
 
-// Who carries a message or a hold. Mostly it has the same sender, conversation and trace, so only what differs is written.
+// The record or hold that carries a message or a hold. Sender, conversation and trace are written only where they differ from its own.
 struct bearer {
   const address& subject;
   const address& correlation;
@@ -112,7 +96,7 @@ const address no_address;
 const trace_context no_trace;
 constexpr bearer nobody{no_address, no_address, no_trace};
 
-// How something differs from its bearer. FROZEN.
+// How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
 enum difference_flag : std::uint16_t {
   is_compensating = 1,
   is_sampled = 2,
@@ -125,13 +109,9 @@ enum difference_flag : std::uint16_t {
   other_trace_state = 256,
   has_first_id = 512,
 };
+constexpr unsigned conversation_flags = other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state;
 
 std::string_view state_of(const trace_context& t) { return t.state ? std::string_view(*t.state) : std::string_view(); }
-
-template <std::size_t N>
-void put_id(wire::writer& out, const std::array<std::uint8_t, N>& id) {
-  out.raw({reinterpret_cast<const char*>(id.data()), N});
-}
 
 template <std::size_t N>
 void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
@@ -152,8 +132,8 @@ unsigned differences(const address& subject, const address& correlation, const t
 void put_differences(wire::writer& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace) {
   if ((flags & other_subject) != 0) put_address(out, subject);
   if ((flags & other_correlation) != 0) put_address(out, correlation);
-  if ((flags & other_trace_id) != 0) put_id(out, trace.trace_id);
-  if ((flags & other_span_id) != 0) put_id(out, trace.span_id);
+  if ((flags & other_trace_id) != 0) out.raw(as_bytes(trace.trace_id));
+  if ((flags & other_span_id) != 0) out.raw(as_bytes(trace.span_id));
   if ((flags & other_trace_state) != 0) out.bytes(state_of(trace));
 }
 
@@ -169,27 +149,17 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
 
 // What put_differences wrote, the rest from the bearer.
 void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by) {
-  subject = (flags & other_subject) != 0 ? read_address(in) : by.subject;
-  correlation = (flags & other_correlation) != 0 ? read_address(in) : by.correlation;
+  (flags & other_subject) != 0 ? read_address(in, subject) : void(subject = by.subject);
+  (flags & other_correlation) != 0 ? read_address(in, correlation) : void(correlation = by.correlation);
   trace = by.trace;
   read_trace(in, flags, trace);
 }
-
-// A byte in most cases: what is rare has the high numbers.
-void put_flags(wire::writer& out, unsigned flags) { out.varint(flags); }
 
 unsigned read_flags(wire::reader& in, std::uint64_t known) {
   const auto flags = in.varint();
   if ((flags & ~known) != 0) throw decode_error("a record has unknown flags " + std::to_string(flags));
   return static_cast<unsigned>(flags);
 }
-
-void put_optional_value(wire::writer& out, const value& v) {
-  out.byte(v ? '\1' : '\0');
-  if (v) encode_value(v, out);
-}
-
-value read_optional_value(wire::reader& in, const type_catalog& types) { return in.byte() != 0 ? decode_value(in, types) : value{}; }
 
 // A message without its number: that is its record's, or stands before it.
 void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
@@ -198,7 +168,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
   if (m.due_ms > 0) flags |= is_timer;
   if (m.ref.where.context != m.to.context) flags |= other_lane_context;
   if (m.first_id.sequence != 0) flags |= has_first_id;
-  put_flags(out, flags);
+  out.varint(flags);
   put_differences(out, flags, m.from, m.correlation, m.trace);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
   if ((flags & other_lane_context) != 0) out.varint(m.ref.where.context);
@@ -210,8 +180,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
-  const auto flags = read_flags(in, is_compensating | is_sampled | other_trace_id | other_span_id | other_subject | other_correlation |
-                                        is_timer | other_lane_context | other_trace_state | has_first_id);
+  const auto flags = read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id);
   stored_message m;
   read_differences(in, flags, m.from, m.correlation, m.trace, by);
   m.compensating = (flags & is_compensating) != 0;
@@ -219,7 +188,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   if ((flags & other_lane_context) != 0) m.ref.where.context = static_cast<std::uint16_t>(in.varint());
   if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
   m.ref.where.partition = static_cast<std::uint16_t>(in.varint());
-  m.to = read_address(in);
+  read_address(in, m.to);
   if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;
   m.causation = in.varint();
   m.payload = decode_value(in, types);
@@ -228,18 +197,19 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
 
 void put_hold(wire::writer& out, const hold& h, const bearer& by) {
   const auto flags = differences(h.subject, h.correlation, h.trace, by);
-  put_flags(out, flags);
+  out.varint(flags);
   put_differences(out, flags, h.subject, h.correlation, h.trace);
-  put_optional_value(out, h.undo);
+  out.byte(h.undo ? '\1' : '\0');
+  if (h.undo) encode_value(h.undo, out);
   out.varint(h.messages.size());
   for (const auto& m : h.messages) put_message(out, m, {h.subject, h.correlation, h.trace});
 }
 
 hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   hold h;
-  const auto flags = read_flags(in, is_sampled | other_trace_id | other_span_id | other_subject | other_correlation | other_trace_state);
+  const auto flags = read_flags(in, conversation_flags | other_subject);
   read_differences(in, flags, h.subject, h.correlation, h.trace, by);
-  h.undo = read_optional_value(in, types);
+  if (in.byte() != 0) h.undo = decode_value(in, types);
   for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, {h.subject, h.correlation, h.trace}, types));
   return h;
 }
@@ -247,7 +217,7 @@ hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
 // `Head`: a journal_record, or what has these members of it.
 template <class Head>
 void read_before_parts(Head& r, wire::reader& in) {
-  const auto flags = read_flags(in, is_compensating | is_sampled | other_trace_id | other_span_id | other_correlation | other_trace_state);
+  const auto flags = read_flags(in, conversation_flags | is_compensating);
   r.at.ms = static_cast<std::int64_t>(in.varint());
   read_address(in, r.subject);
   (flags & other_correlation) != 0 ? read_address(in, r.correlation) : void(r.correlation = r.subject);
@@ -340,56 +310,31 @@ std::string encode_body(const journal_record& r) {
   const bearer own{r.subject, r.correlation, r.trace};
   unsigned flags = differences(r.subject, r.correlation, r.trace, {r.subject, r.subject, no_trace});
   if (r.compensating) flags |= is_compensating;
-  put_flags(out, flags);
+  out.varint(flags);
   out.varint(static_cast<std::uint64_t>(r.at.ms));
   put_address(out, r.subject);
   put_differences(out, flags, r.subject, r.correlation, r.trace);
   out.varint(r.previous);
   out.varint(r.version);
   out.varint(r.causation);
-  const auto begin = [&](part p) { out.byte(static_cast<char>(p)); };
-  for (const auto& e : r.events) {
-    begin(part_event);
-    encode_value(e, out);
-  }
-  for (const auto& m : r.messages) {
-    begin(part_message);
-    put_message(out, m, own);
-  }
-  for (const auto& c : r.consumed) {
-    begin(part_consumed);
-    put_ref(out, c);
-  }
-  for (const auto& c : r.confirmed) {
-    begin(part_confirmed);
-    put_ref(out, c);
-  }
+  const auto tagged = [&](part p) -> wire::writer& {
+    out.byte(static_cast<char>(p));
+    return out;
+  };
+  for (const auto& e : r.events) encode_value(e, tagged(part_event));
+  for (const auto& m : r.messages) put_message(tagged(part_message), m, own);
+  for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c);
+  for (const auto& c : r.confirmed) put_ref(tagged(part_confirmed), c);
   for (const auto& [due, id] : r.fired) {
-    begin(part_fired);
-    out.varint(static_cast<std::uint64_t>(due));
+    tagged(part_fired).varint(static_cast<std::uint64_t>(due));
     put_message_id(out, id);
   }
-  if (r.held) {
-    begin(part_hold);
-    put_hold(out, *r.held, own);
-  }
-  if (r.idempotency) {
-    begin(part_idempotency);
-    put_key(out, *r.idempotency);
-  }
-  if (r.dead_lettered) {
-    begin(part_dead_lettered);
-    out.bytes(encode_dead_letter(*r.dead_lettered));
-  }
-  for (const auto id : r.dead_letters_removed) {
-    begin(part_dead_letters_removed);
-    out.varint(id);
-  }
-  if (r.arrived_from) {
-    begin(part_arrived_from);
-    out.varint(*r.arrived_from);
-  }
-  begin(part_end);
+  if (r.held) put_hold(tagged(part_hold), *r.held, own);
+  if (r.idempotency) put_key(tagged(part_idempotency), *r.idempotency);
+  if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered));
+  for (const auto id : r.dead_letters_removed) tagged(part_dead_letters_removed).varint(id);
+  if (r.arrived_from) tagged(part_arrived_from).varint(*r.arrived_from);
+  tagged(part_end);
   return out.str();
 }
 

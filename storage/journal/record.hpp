@@ -4,6 +4,7 @@
 // Start here. A record is one step of one aggregate: the events, the messages these cause, and what the step consumed. Pure data.
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "behaviors/core/codec.hpp"
+#include "behaviors/core/feed_source.hpp"
 #include "behaviors/core/placement.hpp"
 #include "behaviors/core/record.hpp"
 #include "behaviors/core/stored.hpp"
@@ -151,6 +153,12 @@ struct journal_record {
   outbox_ref hold_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
 };
 
+/// A key or an id, as it is stored.
+template <std::size_t N>
+std::string_view as_bytes(const std::array<std::uint8_t, N>& id) noexcept {
+  return {reinterpret_cast<const char*>(id.data()), N};
+}
+
 /// Asks for these bytes to be brought into the processor's cache. They need not be there.
 inline void prefetch(const void* first, std::size_t bytes) noexcept {
   for (std::size_t at = 0; at < bytes; at += 64) __builtin_prefetch(static_cast<const char*>(first) + at);
@@ -169,6 +177,10 @@ void for_each_message(Record& r, Visit visit) {
 std::string encode_body(const journal_record& r);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
+/// Its events without its messages and holds, which take most of the time to decode. Throws decode_error.
+record_head decode_head(std::uint64_t sequence, std::string_view body);
+/// Takes the first event off record_head::encoded. Throws decode_error.
+value decode_next_event(std::string_view& encoded, const type_catalog& types);
 
 void encode_message(const stored_message& m, wire::writer& out);
 void encode_message(const stored_message& m, std::string& out);

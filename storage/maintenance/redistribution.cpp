@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "storage/store.hpp"
-#include "storage/tables/rows.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

@@ -1,6 +1,6 @@
 #include "storage/maintenance/respelling.hpp"
 
-#include "storage/tables/rows.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

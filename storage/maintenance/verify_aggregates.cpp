@@ -2,10 +2,8 @@
 #include <functional>
 
 #include "storage/maintenance/verify_parts.hpp"
-#include "storage/tables/finder_index.hpp"
-#include "storage/tables/idempotency.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/rows.hpp"
 
 namespace crema::storage {
 

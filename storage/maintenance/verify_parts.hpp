@@ -22,8 +22,7 @@
 
 #include "behaviors/core/book_sums.hpp"
 #include "behaviors/core/declaration.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/store.hpp"

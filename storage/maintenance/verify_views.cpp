@@ -2,7 +2,6 @@
 
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/memory/memory_store.hpp"
-#include "storage/tables/finder_index.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -1,9 +1,10 @@
 #include "storage/tables/format.hpp"
 
-#include <cstdio>
+#include <algorithm>
 #include <string>
+#include <vector>
 
-#include "storage/tables/finder_index.hpp"
+#include "behaviors/core/text.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
@@ -24,15 +25,79 @@ std::string describe(const record_type& type) {
   return text;
 }
 
-// Refuses a field list that would misread what is on disk. True: it is noted down as it is.
-bool check_type(const snapshot& s, const record_type& type) {
-  const auto present = describe(type);
-  const auto stored = s.get(table::schemas, type.name);
-  if (stored && present.compare(0, stored->size(), *stored) != 0)
-    refuse_format("the fields of '" + std::string(type.name) +
-                  "' are not those that this data was written with: fields may only be added at the end. Written: " + std::string(*stored) +
-                  "Now: " + present);
-  return stored && *stored == present;
+struct collection {
+  collection_ref where;
+  const resource_declaration& resource;
+};
+
+std::vector<collection> collections_of(const system_declaration& system) {
+  std::vector<collection> all;
+  for (const auto& c : system.contexts)
+    if (c.resource) all.push_back({{false, c.index}, *c.resource});
+  for (const auto& v : system.views) all.push_back({{true, v.index}, v.resource});
+  return all;
+}
+
+// FROZEN.
+std::string note_key(const resource_declaration& r) { return r.collection + "/search"; }
+
+// One line a finder: "findByStatus status PaymentApproved Receipted Made". FROZEN.
+std::string describe(const resource_declaration& r) {
+  std::string text;
+  for (const auto& f : r.finders) {
+    text += f.name;
+    for (const auto at : f.fields) text.append(" ").append(r.row->fields[at].name);
+    for (const auto literal : f.among) text.append(" ").append(r.row->fields[f.fields.front()].literals[static_cast<std::size_t>(literal)]);
+    text += f.up_to ? " up to\n" : "\n";
+  }
+  return text;
+}
+
+// Entries of the finders from `first` on, for the rows behind `from`, which moves on. False: there were none.
+bool index_some(store& s, const collection& c, std::size_t first, std::string& from, std::uint64_t& rows) {
+  constexpr std::size_t chunk = 5000;  // rows in one transaction
+  std::vector<std::string> keys;
+  std::size_t seen = 0;
+  {
+    const auto now = s.read();
+    const auto at = now->open(table_of(c.where));
+    const auto prefix = collection_prefix(c.where);
+    for (bool there = at->seek(from); there && at->key().starts_with(prefix) && seen < chunk; there = at->next(), ++seen) {
+      const auto id = tail_number(at->key());
+      for (auto& k : index_keys(c.where, c.resource, id, decode_row(*c.resource.row, id, at->value()).row))
+        if (owner_of(k).finder >= first) keys.push_back(std::move(k));
+      from = std::string(at->key()) + '\0';
+    }
+  }
+  if (seen == 0) return false;
+  rows += seen;
+  std::sort(keys.begin(), keys.end());
+  const auto tx = s.write();
+  for (const auto& k : keys) tx->put(table::index, k, {});
+  tx->commit();
+  return true;
+}
+
+// Refuses a list of fields or finders that would misread what is on disk. True: it is noted as it is.
+bool require_prefix(const snapshot& s, std::string_view key, const std::string& present, const std::string& what, std::string_view of) {
+  const auto stored = s.get(table::schemas, key);
+  if (stored && !present.starts_with(*stored))
+    refuse_format("the " + what + " of '" + std::string(of) + "' are not those that this data was written with: " + what +
+                  " may only be added at the end. Written: " + std::string(*stored) + "Now: " + present);
+  return stored == present;
+}
+
+bool check_type(const snapshot& s, const record_type& type) { return require_prefix(s, type.name, describe(type), "fields", type.name); }
+
+// Refuses data that know a finder that this system does not have, or has elsewhere: its entries would go stale.
+void check_finders(const snapshot& s, const system_declaration& system) {
+  for (const auto& c : collections_of(system))
+    require_prefix(s, note_key(c.resource), describe(c.resource), "finders", c.resource.collection);
+}
+
+// For data without rows, or of which all is being made.
+void note_all_finders(transaction& tx, const system_declaration& system) {
+  for (const auto& c : collections_of(system)) tx.put(table::schemas, note_key(c.resource), describe(c.resource));
 }
 
 void check_version_and_system(const snapshot& s, const system_declaration& system) {
@@ -45,12 +110,6 @@ void check_version_and_system(const snapshot& s, const system_declaration& syste
     refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name + "'; choose another --data directory");
 }
 
-std::string history_text(std::uint64_t id) {
-  char digits[17];
-  (void)std::snprintf(digits, sizeof digits, "%016llx", static_cast<unsigned long long>(id));
-  return digits;
-}
-
 // Key and values. FROZEN.
 constexpr std::string_view making_key = "making", making_restored = "restored", making_views = "views";
 
@@ -59,21 +118,17 @@ void refuse_unfinished_restore(const snapshot& s) {
     refuse_format("this data was being restored, and that was not finished; run 'crema restore' again, into a new directory");
 }
 
-// Whatever has entries has had a format from its first commit on.
-void require_empty(const snapshot& s) {
-  for (std::size_t t = 0; t < table_count; ++t)
-    if (static_cast<table>(t) != table::applied && s.count(static_cast<table>(t)) > 0)
-      throw storage_error(storage_errc::corrupt,
-                          "this data is not whole: it does not say what format it has; restore a backup into a new directory");
-}
-
-void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history) {
-  require_empty(tx);
+void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
+                    shard_place in) {
+  if (!is_empty(tx))  // whatever has entries has had a format from its first commit on
+    throw storage_error(storage_errc::corrupt,
+                        "this data is not whole: it does not say what format it has; restore a backup into a new directory");
   tx.put(table::meta, "format", number_key(format_version));
   tx.put(table::meta, "system", system.name);
   tx.put(table::meta, "partitions", number_key(partitions));
-  tx.put(table::meta, "history", history_text(new_history));
+  tx.put(table::meta, "history", to_hex(number_key(new_history)));
   note_all_finders(tx, system);
+  put_shard_place(tx, in);
 }
 
 void put_types(transaction& tx, const system_declaration& system) {
@@ -89,22 +144,24 @@ std::optional<making> being_made(const snapshot& s) {
   return *what == making_views ? making::views : making::restored;
 }
 
-void begin_making(store& s, making what) {
+void note_making(store& s, std::optional<making> what) {
   const auto tx = s.write();
-  tx->put(table::meta, making_key, what == making::views ? making_views : making_restored);
+  if (what)
+    tx->put(table::meta, making_key, what == making::views ? making_views : making_restored);
+  else
+    tx->erase(table::meta, making_key);
   tx->commit();
 }
 
-void end_making(store& s) {
-  const auto tx = s.write();
-  tx->erase(table::meta, making_key);
-  tx->commit();
+bool is_empty(const snapshot& s) {
+  for (std::size_t t = 0; t < table_count; ++t)
+    if (static_cast<table>(t) != table::applied && s.count(static_cast<table>(t)) > 0) return false;
+  return true;
 }
 
 void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_place in) {
   const auto tx = s.write();
-  put_beginnings(*tx, system, partitions, new_history);
-  put_shard_place(*tx, in);
+  put_beginnings(*tx, system, partitions, new_history, in);
   tx->put(table::meta, making_key, making_restored);
   put_types(*tx, system);
   tx->commit();
@@ -136,8 +193,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
       refuse_format("these data are shard " + std::to_string(place.shard) + " of " + std::to_string(place.shards) +
                     ", which cannot change; set cluster.shards back from " + std::to_string(in.shards));
   } else {
-    put_beginnings(*tx, system, partitions, new_history);
-    put_shard_place(*tx, in);
+    put_beginnings(*tx, system, partitions, new_history, in);
   }
   put_types(*tx, system);
   check_finders(*tx, system);
@@ -158,16 +214,34 @@ std::uint16_t partitions_of(const store& s) {
   return static_cast<std::uint16_t>(*n);
 }
 
-std::optional<std::string> find_history(const store& s) {
-  const auto now = s.read();
-  const auto id = now->get(table::meta, "history");
-  return id ? std::optional<std::string>(*id) : std::nullopt;
-}
+std::optional<std::string> find_history(const store& s) { return std::optional<std::string>(s.read()->get(table::meta, "history")); }
 
 std::string history_of(const store& s) {
   auto id = find_history(s);
   if (!id) refuse_format("this data does not name its history, so it is not whole; restore it from a backup");
   return *std::move(id);
+}
+
+std::size_t finders_indexed(const snapshot& s, const resource_declaration& resource) {
+  const auto stored = s.get(table::schemas, note_key(resource));
+  return stored ? static_cast<std::size_t>(std::count(stored->begin(), stored->end(), '\n')) : 0;
+}
+
+std::uint64_t index_new_finders(store& s, const system_declaration& system) {
+  std::uint64_t rows = 0;
+  bool is_new = false;
+  for (const auto& c : collections_of(system)) {
+    const auto known = finders_indexed(*s.read(), c.resource);
+    if (known == c.resource.finders.size()) continue;
+    is_new = true;
+    for (auto from = collection_prefix(c.where); index_some(s, c, known, from, rows);) {}
+  }
+  if (is_new) {
+    const auto tx = s.write();
+    note_all_finders(*tx, system);
+    tx->commit();
+  }
+  return rows;
 }
 
 }  // namespace crema::storage

@@ -1,6 +1,8 @@
-// What a data directory says of itself: format version, system, partitions, history and the field lists it was written with.
+// What a data directory says of itself: format version, system, partitions, history, the field lists it was written with, and
+// which finders its index has.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,23 +17,27 @@ inline constexpr std::uint64_t format_version = 8;
 /// What takes several commits to make. Noted by the first of them and forgotten by the last, so that half of it is never taken for whole.
 enum class making : std::uint8_t { restored, views };
 std::optional<making> being_made(const snapshot& s);
-void begin_making(store& s, making what);
-void end_making(store& s);
+/// Nothing: it is finished.
+void note_making(store& s, std::optional<making> what);
 
 /// Makes a new directory ready, or checks that an existing one was written by this system in this format with these partitions,
 /// and that no field list has lost, moved or changed a field (which would misread what is on disk). New fields and types are
 /// noted down. Throws storage_error (format) with one sentence that says what differs and what to do.
 /// Throws storage_error too where what is there is being made (format), or lacks what everything begins with (corrupt).
 void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_place in = {});
-/// Which of how many shards these data are.
-shard_place read_shard_place(const snapshot& s);
-void put_shard_place(transaction& tx, shard_place in);
-/// The same for an empty store that is about to be restored, with begin_making.
+/// The same for an empty store that is about to be restored: it is being made from then on.
 void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
                         shard_place in = {});
 
 /// As `prepare` for an existing directory, without changing it. Views may be being made.
 void check_format(const snapshot& s, const system_declaration& system);
+
+/// Which of how many shards these data are.
+shard_place read_shard_place(const snapshot& s);
+void put_shard_place(transaction& tx, shard_place in);
+
+/// No table has an entry, whatever `applied` says.
+bool is_empty(const snapshot& s);
 
 /// Partitions of an existing directory; throws storage_error (format) where there is no crema data.
 std::uint16_t partitions_of(const store& s);
@@ -41,5 +47,14 @@ std::uint16_t partitions_of(const store& s);
 std::string history_of(const store& s);
 /// The same, or nothing: where no node has ever worked on the data.
 std::optional<std::string> find_history(const store& s);
+
+// A finder answers from index entries, which are written with each row: of rows that an earlier crema wrote it has none. Which finders are
+// indexed is noted in `schemas`, under "drinks/search": one line a finder, append only as their positions are.
+
+/// How many of a collection's finders, from the first, have all their entries. 0 where data are so old that it is not noted.
+std::size_t finders_indexed(const snapshot& s, const resource_declaration& resource);
+
+/// Writes what is missing. Nobody else may write meanwhile. Begins anew after a crash. Returns how many rows were looked at.
+std::uint64_t index_new_finders(store& s, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -1,6 +1,10 @@
 #include "storage/tables/layout.hpp"
 
+#include <algorithm>
+#include <stdexcept>
+
 #include "behaviors/core/text.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
@@ -25,11 +29,13 @@ void write_big_endian(char* to, Int v) {
   for (std::size_t i = 0; i < sizeof(Int); ++i) to[i] = static_cast<char>(v >> (8U * (sizeof(Int) - 1 - i)));
 }
 
-template <class Int>
-void put_big_endian(std::string& out, Int v) {
-  char bytes[sizeof(Int)];
-  write_big_endian(bytes, v);
-  out.append(bytes, sizeof(Int));
+// The numbers one after the other, each as wide as its type.
+template <class... Int>
+std::string key_from(Int... numbers) {
+  char key[(sizeof(Int) + ...)];
+  char* to = key;
+  (write_big_endian(std::exchange(to, to + sizeof(Int)), numbers), ...);
+  return {key, sizeof key};
 }
 
 template <class Int>
@@ -37,10 +43,11 @@ void put_big_endian(wire::writer& out, Int v) {
   write_big_endian(out.extend(sizeof(Int)), v);
 }
 
-std::uint64_t read_big_endian(std::string_view bytes) {
+template <class Int = std::uint64_t>
+Int read_big_endian(std::string_view bytes) {
   std::uint64_t v = 0;
   for (const auto b : bytes) v = v << 8U | static_cast<std::uint8_t>(b);
-  return v;
+  return static_cast<Int>(v);
 }
 
 char mark_of(const scalar& present) { return std::holds_alternative<decimal>(present) ? index_decimal : index_present; }
@@ -98,59 +105,17 @@ std::string meta_key(std::string_view name, std::uint64_t n) { return std::strin
 
 }  // namespace
 
-std::string journal_key(std::uint64_t sequence) { return number_key(sequence); }
-
-std::string collection_prefix(collection_ref c) {
-  std::string k;
-  put_big_endian(k, c.index);
-  return k;
-}
-
-std::string row_key(collection_ref c, std::uint64_t id) {
-  char k[10];
-  write_big_endian(k, c.index);
-  write_big_endian(k + 2, id);
-  return {k, sizeof k};
-}
-
-std::string lane_prefix(lane l) {
-  std::string k;
-  put_big_endian(k, l.context);
-  put_big_endian(k, l.partition);
-  return k;
-}
-
-std::string outbox_key(const outbox_ref& r) {
-  char k[16];
-  write_big_endian(k, r.where.context);
-  write_big_endian(k + 2, r.where.partition);
-  write_big_endian(k + 4, r.id.sequence);
-  write_big_endian(k + 12, r.id.index);
-  return {k, sizeof k};
-}
+std::string number_key(std::uint64_t n) { return key_from(n); }
+std::string collection_prefix(collection_ref c) { return key_from(c.index); }
+std::string row_key(collection_ref c, std::uint64_t id) { return key_from(c.index, id); }
+std::string lane_prefix(lane l) { return key_from(l.context, l.partition); }
+std::string outbox_key(const outbox_ref& r) { return key_from(r.where.context, r.where.partition, r.id.sequence, r.id.index); }
+std::string timer_key(std::int64_t due_ms, message_id id) { return key_from(static_cast<std::uint64_t>(due_ms), id.sequence, id.index); }
 
 outbox_ref parse_outbox_key(std::string_view key) {
   if (key.size() != 16) throw decode_error("an outbox key is not 16 bytes long");
-  outbox_ref r;
-  r.where.context = static_cast<std::uint16_t>(read_big_endian(key.substr(0, 2)));
-  r.where.partition = static_cast<std::uint16_t>(read_big_endian(key.substr(2, 2)));
-  r.id.sequence = read_big_endian(key.substr(4, 8));
-  r.id.index = static_cast<std::uint32_t>(read_big_endian(key.substr(12, 4)));
-  return r;
-}
-
-std::string timer_key(std::int64_t due_ms, message_id id) {
-  std::string k;
-  put_big_endian(k, static_cast<std::uint64_t>(due_ms));
-  put_big_endian(k, id.sequence);
-  put_big_endian(k, id.index);
-  return k;
-}
-
-std::string number_key(std::uint64_t n) {
-  std::string k;
-  put_big_endian(k, n);
-  return k;
+  return {{read_big_endian<std::uint16_t>(key.substr(0, 2)), read_big_endian<std::uint16_t>(key.substr(2, 2))},
+          {read_big_endian(key.substr(4, 8)), read_big_endian<std::uint32_t>(key.substr(12, 4))}};
 }
 
 std::uint64_t tail_number(std::string_view key) {
@@ -175,21 +140,21 @@ void stamp_row(char* row, std::uint64_t sequence) noexcept { write_big_endian(ro
 
 row_header decode_row_header(std::string_view bytes) {
   wire::reader in(bytes);
-  row_header h;
-  h.sequence = in.fixed64();
-  h.version = in.varint();
-  return h;
+  return {.sequence = in.fixed64(), .version = in.varint()};
 }
 
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes) {
   wire::reader in(bytes);
-  stored_row r;
-  r.id = id;
   (void)in.fixed64();  // sequence
-  r.version = in.varint();
+  const auto version = in.varint();
   const auto type_version = static_cast<std::uint16_t>(in.varint());
-  r.row = decode_fields(type, type_version, in.rest());
-  return r;
+  return {id, version, decode_fields(type, type_version, in.rest())};
+}
+
+std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id) {
+  const auto bytes = s.get(table_of(from), row_key(from, id));
+  if (!bytes) return std::nullopt;
+  return decode_row(type, id, *bytes);
 }
 
 std::string index_prefix(collection_ref c, std::size_t finder, const std::vector<scalar>& arguments, bool range) {
@@ -203,7 +168,7 @@ index_owner owner_of(std::string_view index_key) {
   const auto at = 1 + first_value_length(index_key);
   if (index_key.size() < at + owner_length) throw decode_error("an index key is too short");
   const auto bytes = index_key.substr(at, owner_length);
-  return {bytes[0], static_cast<std::uint16_t>(read_big_endian(bytes.substr(1, 2))), static_cast<std::uint8_t>(bytes[3])};
+  return {bytes[0], read_big_endian<std::uint16_t>(bytes.substr(1, 2)), static_cast<std::uint8_t>(bytes[3])};
 }
 
 std::string_view index_group(std::string_view key) noexcept {
@@ -312,8 +277,92 @@ std::string describe_entry(table t, std::string_view key) {
 
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key) {
   const auto bytes = s.get(t, key);
-  if (!bytes) return std::nullopt;
-  return tail_number(*bytes);
+  return bytes ? std::optional(tail_number(*bytes)) : std::nullopt;
+}
+
+std::string_view name_of(table t) noexcept {
+  // FROZEN: they are the databases on disk.
+  constexpr std::string_view names[table_count] = {"journal",     "state",       "index", "views",   "outbox", "timers",
+                                                   "idempotency", "deadletters", "meta",  "applied", "schemas"};
+  return static_cast<std::size_t>(t) < table_count ? names[static_cast<std::size_t>(t)] : "unknown";
+}
+
+std::string idempotency_value(std::uint64_t fingerprint, timestamp at, const address& subject, std::string_view row_bytes) {
+  std::string out;
+  wire::put_fixed64(out, fingerprint);
+  wire::put_varint(out, static_cast<std::uint64_t>(at.ms));
+  wire::put_varint(out, subject.context);
+  wire::put_varint(out, subject.id);
+  out.append(row_bytes);
+  return out;
+}
+
+idempotency_entry decode_idempotency(std::string_view bytes) {
+  wire::reader in(bytes);
+  idempotency_entry e;
+  e.fingerprint = in.fixed64();
+  e.at.ms = static_cast<std::int64_t>(in.varint());
+  e.context = static_cast<std::uint16_t>(in.varint());
+  e.id = in.varint();
+  e.row_bytes = in.rest();
+  return e;
+}
+
+void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row) {
+  append_head(item.changes, table_of(where), !row);
+  item.changes.bytes(row_key(where, id));
+  if (row) item.changes.delimited([&] { encode_row({0, version}, row, item.changes); });
+}
+
+bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
+  const auto stays = [&](std::size_t at) { return resource.row->fields[at].get(a.data()) == resource.row->fields[at].get(b.data()); };
+  const auto& fields = resource.finders[finder].fields;
+  return a && b && std::all_of(fields.begin(), fields.end(), stays);
+}
+
+void derive_index(commit_item& item, collection_ref where, const resource_declaration& resource, std::uint64_t id, const value& before,
+                  const value& after) {
+  for (std::size_t finder = 0; finder < resource.finders.size(); ++finder) {
+    if (resource.finders[finder].sum_of || is_found_alike(resource, finder, before, after)) continue;
+    for (const bool erases : {true, false}) {
+      const auto& row = erases ? before : after;
+      if (!has_index_key(resource, finder, row)) continue;
+      append_head(item.changes, table::index, erases);
+      item.changes.delimited([&] { put_index_key(item.changes, where, resource, finder, id, row); });
+      if (!erases) item.changes.bytes({});
+    }
+  }
+}
+
+void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version) {
+  const auto& context = before.context;
+  const collection_ref here{false, context.index};
+  const auto archive = archive_of(context.index);
+  const bool was_there = before.in_collection();
+  const bool is_archived = context.archived && context.archived(after.data());
+
+  const value none;
+  put_row(item, is_archived ? archive : here, before.id, version, after);
+  if (is_archived && was_there) put_row(item, here, before.id, 0, none);
+  if (!is_archived && before.archived) put_row(item, archive, before.id, 0, none);
+  if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
+
+  if (before.version == 0 && !before.key.empty())
+    append_change(item.changes, {table::index, unique_key(context.index, before.key), number_key(before.id)});
+  derive_index(item, here, *context.resource, before.id, was_there ? before.state : none, is_archived ? none : after);
+}
+
+void derive_same_row(commit_item& item, const aggregate_before& before) {
+  const auto where = before.archived ? archive_of(before.context.index) : collection_ref{false, before.context.index};
+  put_row(item, where, before.id, before.version, before.state);
+}
+
+void fold(const context_declaration& context, void* state, const std::vector<value>& events) {
+  for (const auto& event : events) {
+    const auto* evolver = context.evolver_of(event.type());
+    if (evolver == nullptr) throw std::logic_error("'" + context.name + "' cannot fold " + std::string(event.type().name));
+    evolver->evolve(state, event.data());
+  }
 }
 
 }  // namespace crema::storage

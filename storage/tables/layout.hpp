@@ -1,10 +1,14 @@
-// Keys and rows on disk. Format: docs/formats/tables.md. Pure functions.
+// What lies in the tables beside the journal: keys, rows, index entries and kept answers, and what one step changes in them. Live steps
+// (actors/entity) and a replayed journal (storage/maintenance/restore.cpp) both derive it here, so they come to the same bytes.
+// Format: docs/formats/tables.md. Pure, but for the functions that take a snapshot.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
@@ -15,13 +19,13 @@
 namespace crema::storage {
 
 // ---- keys (big endian, so that byte order is number order)
-std::string journal_key(std::uint64_t sequence);
+std::string number_key(std::uint64_t n);
+inline std::string journal_key(std::uint64_t sequence) { return number_key(sequence); }
 std::string row_key(collection_ref c, std::uint64_t id);
-/// Rows of aggregates that are gone: out of their collection, kept so that a late message finds them.
+/// Rows of archived aggregates: out of their collection, kept so that a late message finds them.
 inline collection_ref archive_of(std::uint16_t context) noexcept { return {false, static_cast<std::uint16_t>(context | 0x8000U)}; }
 std::string outbox_key(const outbox_ref& r);
 std::string timer_key(std::int64_t due_ms, message_id id);
-std::string number_key(std::uint64_t n);
 
 std::string lane_prefix(lane l);
 std::string collection_prefix(collection_ref c);
@@ -42,6 +46,7 @@ std::string encode_row(const row_header& header, const value& row);
 void stamp_row(char* row, std::uint64_t sequence) noexcept;
 row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
+std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id);
 
 // ---- indexes: one entry a row and finder that can find it
 /// The part of an index key before the row's number. `arguments` in the order of the finder's fields, possibly fewer.
@@ -77,7 +82,7 @@ std::string unique_key(std::uint16_t context, std::string_view key);
 std::string_view next_sequence_key() noexcept;   ///< the first sequence that no record has yet → number_key
 std::string_view chain_key() noexcept;           ///< where the chain of the journal's records ends → fixed64 sequence, fixed64 checksum
 std::string counter_key(std::uint16_t context);  ///< highest number allocated → number_key
-/// The highest number that was dealt when the data were in another number of shards → number_key.
+/// The highest number that was allocated when the data were in another number of shards → number_key.
 std::string dealt_before_key(std::uint16_t context);
 std::string row_count_key(collection_ref c);        ///< rows of a collection → number_key
 std::string view_number_key(std::uint16_t view);    ///< highest row number allocated in a view → number_key
@@ -89,6 +94,8 @@ message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context
 std::string books_key();        ///< what the books had come to, and up to where
 std::string record_ages_key();  ///< where the journal stood after how much work
 std::string forgotten_key();    ///< the newest record whose idempotency key was forgotten → number_key
+/// What the keys of the event feed's notes begin with. FROZEN.
+inline constexpr std::string_view feed_notes_prefix = "feed/";
 /// Whether an idempotency key that a record brought may have been forgotten.
 bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp at);
 
@@ -99,5 +106,56 @@ std::string after_prefix(std::string prefix);
 std::string describe_entry(table t, std::string_view key);
 
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key);
+
+// ---- idempotency keys: the first answer to a request, as it is kept
+std::string idempotency_value(std::uint64_t fingerprint, timestamp at, const address& subject, std::string_view row_bytes);
+struct idempotency_entry {
+  std::uint64_t fingerprint = 0;
+  timestamp at;
+  std::uint16_t context = 0;
+  std::uint64_t id = 0;
+  std::string_view row_bytes;
+};
+idempotency_entry decode_idempotency(std::string_view bytes);
+
+// ---- what a step changes: the state row, the finders' entries, the key's entry, the collection's count
+/// What one step changes on disk. A step without a record (a view's progress) is derived data.
+struct commit_item {
+  std::shared_ptr<const journal_record> record;  ///< with its sequence
+  std::string body;                              ///< encode_body(*record)
+  wire::writer changes;  ///< of rows and index, as a write set; the subject's own row first, without its sequence yet
+  std::vector<std::pair<collection_ref, int>> row_delta;                 ///< rows more or fewer in a collection
+  std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
+  std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value: the key goes
+};
+
+/// An aggregate as a step found it.
+struct aggregate_before {
+  const context_declaration& context;
+  std::uint64_t id = 0;
+  std::string_view key;  ///< empty: found by number
+  const value& state;
+  std::uint64_t version = 0;  ///< 0: it has recorded nothing yet
+  bool archived = false;
+
+  bool in_collection() const noexcept { return version > 0 && !archived; }
+};
+
+/// Adds what a step to state `after` with `version` changes. The aggregate's own row comes first; its sequence is set by stamp_row.
+void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version);
+
+/// Adds the unchanged row of an aggregate whose record has no events but keeps an answer (an idempotency key).
+void derive_same_row(commit_item& item, const aggregate_before& before);
+
+/// Applies the events to the state, in place. Throws std::logic_error where the context cannot fold one.
+void fold(const context_declaration& context, void* state, const std::vector<value>& events);
+
+/// An empty `row` is erased.
+void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row);
+/// Whether both rows are there, and have the same values in the fields of this finder.
+bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
+/// The index entries that go and come with a row's change. Either row may be empty.
+void derive_index(commit_item& item, collection_ref where, const resource_declaration& resource, std::uint64_t id, const value& before,
+                  const value& after);
 
 }  // namespace crema::storage

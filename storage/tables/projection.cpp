@@ -1,16 +1,87 @@
 #include "storage/tables/projection.hpp"
 
 #include <algorithm>
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <stdexcept>
 
-#include "storage/journal/journal_reader.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/rows.hpp"
 #include "storage/tables/used_numbers.hpp"
 
 namespace crema::storage {
+
+shown_records::shown_records(std::vector<const view_declaration*> views) : views_(std::move(views)) {
+  for (const auto* const v : views_)
+    for (const auto& p : v->projections) wanted_.push_back(p.event);
+}
+
+shown_records::records shown_records::take_in(const std::shared_ptr<const journal_record>& record) {
+  const auto& r = *record;
+  if (r.sequence < position_) return {};
+  position_ = r.sequence + r.width();
+
+  records ready;
+  const auto resolve = [&](const outbox_ref& hold, bool keep) {
+    const auto at = pending_.find(hold);
+    if (at == pending_.end()) return;
+    if (keep && ready.empty())
+      ready = std::move(at->second);
+    else if (keep)
+      ready.insert(ready.end(), at->second.begin(), at->second.end());
+    pending_.erase(at);
+    ++changes_;
+  };
+  for (const auto& ref : r.confirmed) resolve(ref, true);
+  for (const auto& ref : r.consumed)
+    if (ref.id.index == 0) resolve(ref, false);  // others are messages
+  const auto is_wanted = [this](const value& e) { return std::find(wanted_.begin(), wanted_.end(), &e.type()) != wanted_.end(); };
+  if (!r.compensating && std::any_of(r.events.begin(), r.events.end(), is_wanted)) {
+    ready.reserve(4);
+    ready.push_back(record);
+  }
+  if (ready.empty()) return {};
+
+  if (r.held) {
+    pending_[r.hold_ref()] = std::move(ready);
+    ++changes_;
+    return {};
+  }
+  std::sort(ready.begin(), ready.end(), [](const auto& a, const auto& b) { return a->sequence < b->sequence; });
+  return ready;
+}
+
+std::string shown_records::checkpoint() const {
+  std::string out;
+  wire::put_varint(out, position_);
+  wire::put_varint(out, pending_.size());
+  std::vector<outbox_ref> holds;
+  for (const auto& p : pending_) holds.push_back(p.first);
+  std::sort(holds.begin(), holds.end());
+  for (const auto& hold : holds) {
+    const auto& waiting = pending_.at(hold);
+    out.append(outbox_key(hold));
+    wire::put_varint(out, waiting.size());
+    for (const auto& r : waiting) wire::put_varint(out, r->sequence);
+  }
+  return out;
+}
+
+void shown_records::resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types) {
+  wire::reader in(checkpoint);
+  position_ = in.varint();
+  pending_.clear();
+  for (auto holds = in.varint(); holds > 0; --holds) {
+    std::string key(16, '\0');
+    for (auto& c : key) c = static_cast<char>(in.byte());
+    auto& waiting = pending_[parse_outbox_key(key)];
+    for (auto n = in.varint(); n > 0; --n) {
+      const auto sequence = in.varint();
+      auto stored = read_record(s, sequence, types);
+      if (!stored)
+        throw storage_error(storage_errc::corrupt, "a view waits for record " + std::to_string(sequence) +
+                                                       ", which is not in the journal; run: crema verify --rebuild-views");
+      waiting.push_back(std::move(stored));
+    }
+  }
+}
 
 // Rows changed since the last take, over those on disk.
 class projection::overlay final {
@@ -29,7 +100,7 @@ class projection::overlay final {
   class rows_of final : public row_store {
    public:
     rows_of(overlay& all, const view_declaration& view) : all_(all), view_(view) {}
-    value get(std::uint64_t id) override { return all_.get(view_, id); }
+    value get(std::uint64_t id) override { return all_.find(view_, id).row; }
     void put(std::uint64_t id, value row) override { all_.put(view_, id, std::move(row)); }
     void erase(std::uint64_t id) override { all_.put(view_, id, {}); }
     std::uint64_t next_id() override { return all_.next_id(view_); }
@@ -100,8 +171,6 @@ class projection::overlay final {
     return at->second;
   }
 
-  value get(const view_declaration& view, std::uint64_t id) { return find(view, id).row; }
-
   void put(const view_declaration& view, std::uint64_t id, value row) {
     auto& e = find(view, id);
     derive_index(item_, e.where, view.resource, id, e.row, row);
@@ -158,7 +227,7 @@ class projection::overlay final {
 
     update_index(owner);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
-    const auto found = key.empty() ? last_row{} : last_row{tail_number(key), get(view, tail_number(key))};
+    const auto found = key.empty() ? last_row{} : last_row{tail_number(key), find(view, tail_number(key)).row};
     // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments.
     if (arguments.size() == at->fields.size() && store_.may_have(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
@@ -168,25 +237,20 @@ class projection::overlay final {
   }
 
   std::string last_in_overlay(const std::string& prefix) const {
-    for (auto at = index_.lower_bound(after_prefix(prefix)); at != index_.begin();) {
-      --at;
-      if (at->first.compare(0, prefix.size(), prefix) != 0) break;
+    for (auto at = std::reverse_iterator(index_.lower_bound(after_prefix(prefix))); at != index_.rend() && at->first.starts_with(prefix);
+         ++at)
       if (at->second) return at->first;
-    }
     return {};
-  }
-
-  bool stands(const std::string& key) const {
-    const auto changed = index_.find(key);
-    return changed == index_.end() || changed->second;
   }
 
   std::string last_on_disk(const std::string& prefix) const {
     if (!store_.may_have(table::index, prefix)) return {};
     const auto c = snapshot_->open(table::index);
-    bool there = c->seek_before(after_prefix(prefix)) && c->key().substr(0, prefix.size()) == prefix;
-    while (there && !stands(std::string(c->key()))) there = c->prev() && c->key().substr(0, prefix.size()) == prefix;
-    return there ? std::string(c->key()) : std::string();
+    for (bool there = c->seek_before(after_prefix(prefix)); there && c->key().starts_with(prefix); there = c->prev()) {
+      std::string key(c->key());
+      if (const auto changed = index_.find(key); changed == index_.end() || changed->second) return key;
+    }
+    return {};
   }
 
   const store& store_;
@@ -213,46 +277,7 @@ std::vector<const view_declaration*> views_of(const system_declaration& system, 
   return own;
 }
 
-}  // namespace
-
-projection::projection(const system_declaration& system, std::uint16_t context, const store& s, const type_catalog& types)
-    : context_(context), records_(views_of(system, context)), changes_(std::make_unique<overlay>(s)) {
-  const auto now = s.read();
-  if (const auto checkpoint = now->get(table::meta, checkpoint_key(context_))) records_.resume(*checkpoint, *now, types);
-}
-
-projection::~projection() = default;
-
-void projection::apply(const std::shared_ptr<const journal_record>& record) {
-  at_ = record->sequence;
-  for (const auto& each : records_.take_in(record)) show(*each);
-}
-
-void projection::show(const journal_record& r) {
-  at_ = r.sequence;
-  if (skipped_.contains(at_)) return;
-  changes_->begin();
-  try {
-    records_.show(r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
-  } catch (...) {
-    changes_->end();  // on the thread that took the snapshot
-    throw;
-  }
-  if (tell_) tell_(r);
-}
-
-std::optional<commit_item> projection::take() {
-  changes_->end();
-  if (changes_->empty() && records_.changes() == changes_written_) return std::nullopt;
-  auto item = changes_->take();
-  item.meta.emplace_back(checkpoint_key(context_), records_.checkpoint());
-  changes_written_ = records_.changes();
-  return item;
-}
-
-namespace {
-
-void erase_all(store& s, const std::function<bool(std::string_view)>& wanted, table t) {
+void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
   constexpr std::size_t chunk = 10000;  // keeps one transaction's dirty pages in memory bounded
   for (std::string from;;) {
     std::vector<std::string> keys;
@@ -271,13 +296,9 @@ void erase_all(store& s, const std::function<bool(std::string_view)>& wanted, ta
   }
 }
 
-void write_derived(store& s, std::size_t contexts, commit_item item) { journal_writer(s, contexts).write({&item, 1}); }
-
 void forget_views(store& s, const system_declaration& system) {
-  erase_all(
-      s, [](std::string_view) { return true; }, table::views);
-  erase_all(
-      s, [](std::string_view k) { return owner_of(k).kind == 'v'; }, table::index);
+  erase_all(s, table::views, [](std::string_view) { return true; });
+  erase_all(s, table::index, [](std::string_view key) { return owner_of(key).kind == 'v'; });
   const auto tx = s.write();
   for (const auto& c : system.contexts) tx->erase(table::meta, checkpoint_key(c.index));
   tx->erase(table::meta, books_key());  // counted anew at the next start
@@ -288,8 +309,7 @@ void forget_views(store& s, const system_declaration& system) {
   tx->commit();
 }
 
-class view_failed : public std::runtime_error {
- public:
+struct view_failed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
@@ -307,7 +327,7 @@ void project_everything(store& s, const system_declaration& system, const std::f
   constexpr std::uint64_t batch = 5000;
   const auto types = system.catalog();
   for (const auto& context : system.contexts) {
-    if (std::none_of(system.views.begin(), system.views.end(), [&](const auto& v) { return v.context == context.index; })) continue;
+    if (views_of(system, context.index).empty()) continue;
     projection views(system, context.index, s, types);
     std::uint64_t done = 0;
     for (bool more = true; more;) {
@@ -324,7 +344,7 @@ void project_everything(store& s, const system_declaration& system, const std::f
         more = n == batch;
         done += n;
       }
-      if (auto item = views.take()) write_derived(s, system.contexts.size(), std::move(*item));
+      if (auto item = views.take()) journal_writer(s, system.contexts.size()).write({&*item, 1});
       progress(done);
     }
   }
@@ -332,16 +352,49 @@ void project_everything(store& s, const system_declaration& system, const std::f
 
 }  // namespace
 
+projection::projection(const system_declaration& system, std::uint16_t context, const store& s, const type_catalog& types)
+    : context_(context), records_(views_of(system, context)), changes_(std::make_unique<overlay>(s)) {
+  const auto now = s.read();
+  if (const auto checkpoint = now->get(table::meta, checkpoint_key(context_))) records_.resume(*checkpoint, *now, types);
+}
+
+projection::~projection() = default;
+
+void projection::apply(const std::shared_ptr<const journal_record>& record) {
+  at_ = record->sequence;
+  for (const auto& r : records_.take_in(record)) {
+    at_ = r->sequence;
+    if (skipped_.contains(at_)) continue;
+    changes_->begin();
+    try {
+      records_.show(*r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
+    } catch (...) {
+      changes_->end();  // on the thread that took the snapshot
+      throw;
+    }
+    if (tell_) tell_(*r);
+  }
+}
+
+std::optional<commit_item> projection::take() {
+  changes_->end();
+  if (changes_->empty() && records_.changes() == changes_written_) return std::nullopt;
+  auto item = changes_->take();
+  item.meta.emplace_back(checkpoint_key(context_), records_.checkpoint());
+  changes_written_ = records_.changes();
+  return item;
+}
+
 void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress) {
-  begin_making(s, making::views);
+  note_making(s, making::views);
   forget_views(s, system);
   try {
     project_everything(s, system, progress);
   } catch (const view_failed&) {  // every commit had the rows and the checkpoint up to which they reach
-    end_making(s);
+    note_making(s, std::nullopt);
     throw;
   }
-  end_making(s);
+  note_making(s, std::nullopt);
 }
 
 }  // namespace crema::storage

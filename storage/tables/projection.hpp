@@ -1,23 +1,67 @@
 // Builds the views of one context from the journal's records: the one code path for live views, catching up, and rebuilding.
-// What of them is shown, and when: shown_records.hpp.
 //
 // Belongs to one thread at a time. The caller feeds records in log order, then takes what is to be written.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "behaviors/core/declaration.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/shown_records.hpp"
 
 namespace crema::storage {
+
+/// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
+///
+/// A step taken for an asker (a record with a hold) is shown only when a later record confirms it; a step that was undone, and
+/// what undid it, are never shown. So a chain that failed leaves no trace in any view.
+class shown_records {
+ public:
+  using records = std::vector<std::shared_ptr<const journal_record>>;
+
+  /// The views outlive it.
+  explicit shown_records(std::vector<const view_declaration*> views);
+
+  /// Sequence up to which (exclusive) everything was taken in.
+  std::uint64_t position() const noexcept { return position_; }
+
+  /// Those that are shown with this record, in log order. Older ones than position() are ignored.
+  records take_in(const std::shared_ptr<const journal_record>& record);
+
+  /// Lets the views take in the events of a record that is shown. `rows_of(view)` is its row_store.
+  template <class RowsOf>
+  void show(const journal_record& r, RowsOf rows_of) const {
+    for (std::size_t i = 0; i < r.events.size(); ++i)
+      for (const auto* const v : views_)
+        if (const auto* p = v->projection_of(r.events[i].type())) {
+          auto&& rows = rows_of(*v);
+          p->apply(rows, r.events[i].data(), event_meta{r.subject.id, r.sequence + i, r.at});
+        }
+  }
+
+  /// The position, and the places of the records that wait: these are read again from the journal. docs/formats/tables.md
+  std::string checkpoint() const;
+  /// Goes on from there. Throws storage_error or decode_error where it cannot be read.
+  void resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types);
+  /// Counts how often a record began to wait, or ended that.
+  std::uint64_t changes() const noexcept { return changes_; }
+
+ private:
+  std::vector<const view_declaration*> views_;
+  std::vector<const record_type*> wanted_;  // the events that they take
+  std::uint64_t position_ = 0;
+  boost::unordered_flat_map<outbox_ref, records> pending_;  ///< by the hold they wait for
+  std::uint64_t changes_ = 0;
+};
 
 class projection {
  public:
@@ -44,8 +88,6 @@ class projection {
  private:
   class overlay;
 
-  void show(const journal_record& r);
-
   std::uint16_t context_;
   shown_records records_;
   std::uint64_t at_ = 0;               // the record that is shown
@@ -57,7 +99,7 @@ class projection {
 
 /// Forgets every row and checkpoint of all views, then projects the whole journal again. The node must not be running.
 /// Until all is made, nothing else goes on from there (storage/tables/format.hpp: making). Where a view throws, what is made is whole as
-/// far as it goes: it is taken up there by who serves it. `progress(records done)` is called now and then.
+/// far as it goes: a node that serves it goes on from there. `progress(records done)` is called now and then.
 void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress);
 
 }  // namespace crema::storage

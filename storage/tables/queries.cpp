@@ -1,11 +1,19 @@
 #include "storage/tables/queries.hpp"
 
 #include <algorithm>
+#include <limits>
+#include <set>
+#include <vector>
 
-#include "storage/journal/history.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/tables/finder_index.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/journal/journal.hpp"
+#include "storage/tables/format.hpp"
+
+class crema::history_trail {
+ public:
+  std::uint64_t at = 0;                // the record that the way back comes to next; 0: it has come to its end
+  std::uint32_t since_mark = 0;        // records passed since the last mark
+  std::vector<std::uint64_t> marks{};  // newest first: what lies before the last one has been read
+};
 
 namespace crema::storage {
 
@@ -43,9 +51,7 @@ void append_sort_bytes(std::string& key, const scalar& s, bool descending) {
     if (c == '\0' && std::holds_alternative<std::string_view>(s)) key += '\xff';
   }
   if (std::holds_alternative<std::string_view>(s)) key.append(2, '\0');
-  if (descending)
-    std::transform(key.begin() + static_cast<std::ptrdiff_t>(from), key.end(), key.begin() + static_cast<std::ptrdiff_t>(from),
-                   [](char c) { return static_cast<char>(~c); });
+  for (auto at = from; descending && at < key.size(); ++at) key[at] = static_cast<char>(~key[at]);
 }
 
 std::string sort_bytes(const std::vector<sort_key>& sort, const record_type& type, const stored_row& row) {
@@ -73,16 +79,10 @@ std::optional<rejection> not_indexed(const snapshot& s, const resource_declarati
                    retry_after_ms};
 }
 
-struct sortable {
-  std::string key;
-  std::uint64_t id;
-  friend auto operator<=>(const sortable&, const sortable&) = default;
-};
-
 // The page of rows that have to be sorted. Nothing: there are more than `sort_rows_max`.
 std::optional<page> sorted_rows(const snapshot& s, const record_type& type, collection_ref from, const key_range& range,
                                 const page_request& request, std::uint64_t sort_rows_max) {
-  std::vector<sortable> all;
+  std::vector<std::pair<std::string, std::uint64_t>> all;  // what sorts as the row does, and its number
   walk(s, range, false, [&](const cursor& at) {
     const auto id = tail_number(at.key());
     if (id <= request.after) return true;
@@ -96,9 +96,62 @@ std::optional<page> sorted_rows(const snapshot& s, const record_type& type, coll
   const auto end = std::min<std::uint64_t>(all.size(), request.offset + request.limit);
   std::partial_sort(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(end), all.end());
   for (auto i = request.offset; i < end; ++i)
-    if (auto row = read_row(s, type, from, all[i].id)) p.rows.push_back(std::move(*row));
+    if (auto row = read_row(s, type, from, all[i].second)) p.rows.push_back(std::move(*row));
   return p;
 }
+
+// FROZEN.
+constexpr std::string_view country_key = "country";
+std::string spellings_prefix(std::string_view country, std::string_view canonical) {
+  return std::string("spelling/").append(country).append("/").append(canonical).append("/");
+}
+
+constexpr std::uint32_t spellings_chunk = 5000;  // rows of one snapshot, notes of one transaction
+
+bool is_phone_number(const field_spec& f) { return f.format == text_format::phone_number; }
+
+// Views have only what aggregates had.
+void gather_spellings(const store& s, const context_declaration& c, const text_formats& formats, std::set<std::string>& keys) {
+  for (page_request next{.limit = spellings_chunk, .sort = {}};;) {
+    const auto found = list_rows(*s.read(), *c.resource, {false, c.index}, next, 0);
+    if (found->rows.empty()) return;
+    next.after = found->rows.back().id;
+    for (const auto& r : found->rows)
+      for (const auto& f : c.state->fields)
+        if (const auto canonical = formats.respelled(f, f.get(r.row.data())))
+          keys.insert(spellings_prefix(formats.country, *canonical).append(std::get<std::string_view>(f.get(r.row.data()))));
+  }
+}
+
+std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent) {
+  const auto canonical = formats.respelled(f, sent).value_or(std::string(sent));
+  std::set<std::string> all{canonical, std::string(sent)};
+  const auto prefix = spellings_prefix(formats.country, canonical);
+  const auto at = s.open(table::meta);
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+    if (const auto noted = at->key().substr(prefix.size()); formats.same(f, noted, sent)) all.emplace(noted);
+  return all;
+}
+
+// 0: the aggregate never recorded anything.
+std::uint64_t newest_record(const snapshot& s, std::uint16_t context, std::uint64_t id) {
+  auto row = s.get(table::state, row_key({false, context}, id));
+  if (!row) row = s.get(table::state, row_key(archive_of(context), id));
+  return row ? decode_row_header(*row).sequence : 0;
+}
+
+// Visits the record `at` and those of its aggregate before it, until `visit` returns false.
+template <class Visit>
+void walk_back(const snapshot& s, const type_catalog& types, std::uint64_t at, const Visit& visit) {
+  while (at != 0) {
+    const auto record = read_record(s, at, types);
+    if (!record) return;
+    at = record->previous;
+    if (!visit(std::move(*record))) return;
+  }
+}
+
+bool is_before(const journal_record& r, std::uint64_t offset) { return r.sequence + r.width() <= offset; }
 
 bool wanted(const event_query& q, const journal_record& r, const value& event) {
   if (q.context && *q.context != r.subject.context) return false;
@@ -106,10 +159,10 @@ bool wanted(const event_query& q, const journal_record& r, const value& event) {
   return q.type.empty() || q.type == event.type().name;
 }
 
-}  // namespace
-
+// Adds the record's wanted events; `seen` counts those looked at. False: the page is full before the record's end, and `next` says where
+// to go on.
 bool take_events(event_page& page, const event_query& q, const journal_record& r, std::uint64_t& seen) {
-  // Bookkeeping takes an offset too: it counts as looked at, and is not looked at again by who reads on.
+  // Bookkeeping takes an offset too: it counts as looked at, and is not looked at again by the next page.
   if (r.events.empty() && r.sequence >= q.from) {
     page.next = r.sequence;
     if (seen >= q.scan_limit) return false;
@@ -130,16 +183,55 @@ bool take_events(event_page& page, const event_query& q, const journal_record& r
   return true;
 }
 
-std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id) {
-  const auto bytes = s.get(table_of(from), row_key(from, id));
-  if (!bytes) return std::nullopt;
-  return decode_row(type, id, *bytes);
+// Follows one aggregate's records back to where the reading begins, and leaves marks. False: no records are `left` to read.
+bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t from, history_trail& trail, std::uint32_t& left) {
+  for (; trail.at != 0; --left) {
+    if (left == 0) return false;
+    const auto record = read_record(s, trail.at, types);
+    if (!record || is_before(*record, from)) break;
+    if (trail.since_mark == 0) trail.marks.push_back(trail.at);
+    trail.since_mark = (trail.since_mark + 1) % history_stride;
+    trail.at = record->previous;
+  }
+  trail.at = 0;
+  return true;
 }
+
+// False: the page is full, or the limit came first.
+bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
+  page.trail = query.trail ? query.trail : std::make_shared<history_trail>(history_trail{newest_record(s, *query.context, *query.id)});
+  std::uint32_t left = query.scan_limit;
+  if (!mark_history(s, types, query.from, *page.trail, left)) return false;
+  std::uint64_t seen = 0;
+  for (auto& marks = page.trail->marks; !marks.empty(); marks.pop_back()) {
+    if (left == 0) return false;
+    std::vector<journal_record> stride;  // newest first; a whole one at a time, so that there is progress under any limit
+    walk_back(s, types, marks.back(), [&](journal_record&& r) {
+      if (is_before(r, std::max(query.from, page.next))) return false;
+      stride.push_back(std::move(r));
+      return true;
+    });
+    left -= std::min(left, static_cast<std::uint32_t>(stride.size()));
+    for (auto r = stride.rbegin(); r != stride.rend(); ++r)
+      if (!take_events(page, query, *r, seen)) return false;
+  }
+  page.trail.reset();
+  return true;
+}
+
+// The same of all records.
+bool read_stream(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
+  std::uint64_t seen = 0;
+  for (journal_reader log(s, query.from); const auto raw = log.next();)
+    if (!take_events(page, query, decode_body(raw->sequence, raw->partition, raw->body, types), seen)) return false;
+  return true;
+}
+
+}  // namespace
 
 result<page> list_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const page_request& request,
                        std::uint64_t sort_rows_max) {
-  const auto prefix = collection_prefix(from);
-  const key_range range{table_of(from), row_key(from, request.after + 1), after_prefix(prefix), true};
+  const key_range range{table_of(from), row_key(from, request.after + 1), after_prefix(collection_prefix(from)), true};
   page p;
   p.total = read_number(s, table::meta, row_count_key(from)).value_or(0);
   const auto backwards = backwards_for(request, range);
@@ -169,38 +261,83 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
   } else if (request.after > 0) {
     range.first += number_key(request.after + 1);
   }
-  const auto backwards = backwards_for(request, range);
-  if (!backwards) {
-    auto sorted = sorted_rows(s, *resource.row, from, range, request, sort_rows_max);
-    if (sorted && sorted->total == 0)
-      if (auto why = not_indexed(s, resource, which)) return std::move(*why);
-    if (sorted) return std::move(*sorted);
+  page p;
+  if (const auto backwards = backwards_for(request, range)) {
+    walk(s, range, *backwards, [&](const cursor& at) {
+      const auto n = p.total++;
+      if (n >= request.offset && n < request.offset + request.limit)
+        if (auto row = read_row(s, *resource.row, from, tail_number(at.key()))) p.rows.push_back(std::move(*row));
+      p.complete = p.total <= request.scan_limit;
+      return p.complete;
+    });
+  } else if (auto sorted = sorted_rows(s, *resource.row, from, range, request, sort_rows_max)) {
+    p = std::move(*sorted);
+  } else {
     return too_many_to_sort("More than " + std::to_string(sort_rows_max) + " rows of '" + resource.collection + "' match", sort_rows_max);
   }
-  page p;
-  walk(s, range, *backwards, [&](const cursor& at) {
-    const auto n = p.total++;
-    if (n >= request.offset && n < request.offset + request.limit)
-      if (auto row = read_row(s, *resource.row, from, tail_number(at.key()))) p.rows.push_back(std::move(*row));
-    p.complete = p.total <= request.scan_limit;
-    return p.complete;
-  });
   if (p.total == 0)
     if (auto why = not_indexed(s, resource, which)) return std::move(*why);
   return p;
 }
 
+std::optional<std::string> country_of(const snapshot& s) { return std::optional<std::string>(s.get(table::meta, country_key)); }
+
+std::size_t note_spellings(store& s, const system_declaration& system) {
+  if (!system.formats.parse || country_of(*s.read()) == system.formats.country) return 0;
+  std::set<std::string> keys;
+  for (const auto& c : system.contexts)
+    if (c.state != nullptr && std::any_of(c.state->fields.begin(), c.state->fields.end(), is_phone_number))
+      gather_spellings(s, c, system.formats, keys);
+  auto next = keys.begin();
+  do {
+    const auto tx = s.write();
+    for (std::uint32_t n = 0; n < spellings_chunk && next != keys.end(); ++n) tx->put(table::meta, *next++, {});
+    if (next == keys.end()) tx->put(table::meta, country_key, system.formats.country);
+    tx->commit();
+  } while (next != keys.end());
+  return keys.size();
+}
+
+result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource, collection_ref from,
+                                  const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
+                                  std::uint64_t sort_rows_max) {
+  const auto find = [&](const page_request& wanted) { return find_rows(s, resource, from, finder, arguments, wanted, sort_rows_max); };
+  const auto& fields = resource.row->fields;
+  const auto at = std::find_if(finder.fields.begin(), finder.fields.end(), [&](std::size_t f) { return is_phone_number(fields[f]); });
+  if (at == finder.fields.end() || finder.up_to || formats.country.empty()) return find(request);
+
+  auto& number = arguments[static_cast<std::size_t>(at - finder.fields.begin())];
+  const auto spellings = spellings_of(s, formats, fields[*at], std::get<std::string_view>(number));
+  if (spellings.size() == 1) return find(request);
+
+  auto up_to_page = request;
+  up_to_page.offset = 0;
+  up_to_page.limit =
+      static_cast<std::uint32_t>(std::min<std::uint64_t>(request.offset + request.limit, std::numeric_limits<std::uint32_t>::max()));
+  page all;
+  for (const auto& spelling : spellings) {
+    number = spelling;
+    auto part = find(up_to_page);
+    if (!part) return part;
+    all.total += part->total;
+    all.complete = all.complete && part->complete;
+    std::move(part->rows.begin(), part->rows.end(), std::back_inserter(all.rows));
+  }
+  cut_page(all.rows, request);
+  return all;
+}
+
+bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
+                  const std::function<bool(journal_record)>& visit) {
+  const auto newest = newest_record(s, context, id);
+  walk_back(s, types, newest, visit);
+  return newest != 0;
+}
+
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query) {
-  if (query.context && query.id) return read_history(s, types, query);
   event_page page;
   page.next = query.from;
-  std::uint64_t seen = 0;
-  journal_reader log(s, query.from);
-  while (const auto raw = log.next()) {
-    const auto record = decode_body(raw->sequence, raw->partition, raw->body, types);
-    if (!take_events(page, query, record, seen)) return page;
-  }
-  page.at_end = true;
+  page.at_end = query.context && query.id ? read_history(s, types, query, page) : read_stream(s, types, query, page);
   return page;
 }
 

@@ -1,7 +1,8 @@
-// Reads of committed rows: one, a page, a search. On the caller's thread, bounded by the request.
+// Reads of what is committed: pages of rows, searches, events. On the caller's thread, bounded by the request.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -10,10 +11,9 @@
 #include "behaviors/core/stored.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
-
-std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id);
 
 /// Sorting looks at every row: more than `sort_rows_max` are refused (invalid, naming the limit).
 result<page> list_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const page_request& request,
@@ -24,11 +24,30 @@ result<page> list_rows(const snapshot& s, const resource_declaration& resource, 
 result<page> find_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max);
 
-/// Adds the record's wanted events; `seen` counts those looked at. False: the page is full before the record's end, and `next` says
-/// where to go on.
-bool take_events(event_page& page, const event_query& query, const journal_record& r, std::uint64_t& seen);
+// Phone numbers that were stored before they had one spelling. They are noted once, so that a finder finds a customer's rows however
+// either was spelled. `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
 
-/// What `query` asks of the stream; a query for one aggregate follows its own records only, however old they are.
+/// The country by which the data's phone numbers were read last. Empty: they are as they were sent. Nothing: data of an older version.
+std::optional<std::string> country_of(const snapshot& s);
+
+/// Where the system's country is another: reads all rows that have a phone number, and notes each spelling that is not canonical. Returns
+/// how many there are. Throws storage_error.
+std::size_t note_spellings(store& s, const system_declaration& system);
+
+/// As find_rows, for all spellings of the arguments together.
+result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource, collection_ref from,
+                                  const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
+                                  std::uint64_t sort_rows_max);
+
+/// Visits one aggregate's own records, from its newest back, until `visit` returns false: the state row names the last, and each record the
+/// one before it. However old the aggregate is, nothing else is read. False: the aggregate never recorded anything.
+bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
+                  const std::function<bool(journal_record)>& visit);
+
+/// What `query` asks of the stream, oldest first. A query for one aggregate follows its history, as it was at the first page.
+/// The chain leads backwards, so the first pages hold nothing while it is followed once to where the reading begins, `scan_limit` records
+/// at a time; a mark is left every `history_stride` records. Afterwards a page reads its own records, and less than a stride of others.
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
+inline constexpr std::uint32_t history_stride = 64;
 
 }  // namespace crema::storage

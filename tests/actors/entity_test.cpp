@@ -2,7 +2,6 @@
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
-#include "storage/tables/idempotency.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -6,10 +6,9 @@
 #include <string_view>
 
 #include "behaviors/systems.hpp"
-#include "storage/journal/journal_block.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/packed/entry_block.hpp"
-#include "storage/tables/idempotency.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"
 

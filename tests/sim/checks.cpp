@@ -7,9 +7,9 @@
 
 #include "behaviors/core/book_sums.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal_reader.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/tables/rows.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::sim {
 

@@ -11,13 +11,11 @@
 #include <vector>
 
 #include "behaviors/core/system_builder.hpp"
-#include "storage/journal/journal_reader.hpp"
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
-#include "storage/tables/rows.hpp"
 
 namespace small {
 

@@ -1,8 +1,8 @@
 // One aggregate's history, page by page: what is read, and how much is looked at for it.
 #include <catch2/catch.hpp>
 
-#include "storage/journal/history.hpp"
 #include "storage/memory/memory_store.hpp"
+#include "storage/tables/queries.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::storage::history_test {
@@ -42,7 +42,7 @@ whole_history read_all(const store& disk, std::uint64_t id, std::uint64_t from =
   whole_history all;
   for (bool at_end = false; !at_end;) {
     const counting_snapshot now(disk.read());  // as a reader has it: a new one for each page
-    const auto page = read_history(now, types, q);
+    const auto page = read_events(now, types, q);
     for (const auto& e : page.events) all.offsets.push_back(e.offset);
     REQUIRE(page.events.size() <= q.limit);
     all.looks += now.looks;
@@ -108,14 +108,14 @@ TEST_CASE("history: given events that come while it is read, then they are in th
   event_query q;
   q.context = cups;
   q.id = 1;
-  const auto first = read_history(*disk->read(), types, q);
+  const auto first = read_events(*disk->read(), types, q);
   CHECK(first.events.size() == q.limit);
   const auto later = h.write(hand::step(cups, 1, {filled(1)}))->sequence;
   q.from = first.next;
   q.trail = first.trail;
   std::size_t found = first.events.size();
   for (bool at_end = false; !at_end;) {
-    const auto page = read_history(*disk->read(), types, q);
+    const auto page = read_events(*disk->read(), types, q);
     found += page.events.size();
     q.from = page.next;
     q.trail = page.trail;

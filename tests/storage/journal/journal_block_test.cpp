@@ -1,4 +1,4 @@
-#include "storage/journal/journal_block.hpp"
+#include "storage/journal/journal.hpp"
 
 #include <catch2/catch.hpp>
 #include <vector>

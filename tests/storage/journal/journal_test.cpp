@@ -1,7 +1,6 @@
 // The log writer and reader, and the queries on what they wrote.
-#include "storage/journal/journal_reader.hpp"
-#include "storage/journal/journal_writer.hpp"
-#include "storage/tables/idempotency.hpp"
+#include "storage/journal/journal.hpp"
+#include "storage/tables/layout.hpp"
 
 #include <catch2/catch.hpp>
 

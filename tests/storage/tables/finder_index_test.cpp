@@ -1,5 +1,5 @@
 // A finder that came after the data: its index is made at the next start, and nobody takes "not there yet" for "none".
-#include "storage/tables/finder_index.hpp"
+#include "storage/tables/format.hpp"
 
 #include <catch2/catch.hpp>
 

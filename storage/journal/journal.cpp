@@ -1,16 +1,61 @@
-#include "storage/journal/journal_writer.hpp"
+#include "storage/journal/journal.hpp"
+
+#include <zstd.h>
 
 #include <algorithm>
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <tuple>
+#include <utility>
 
-#include "storage/journal/journal_reader.hpp"
-#include "storage/tables/idempotency.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
 
 namespace {
+
+// How the records of a block are kept: its value's first byte. FROZEN.
+constexpr char plain = 0;
+constexpr char zstd = 1;
+
+// A read of one record unpacks its whole block.
+constexpr std::size_t full_bytes = 32U << 10U;
+constexpr std::size_t packed_from_bytes = 1U << 10U;  // what is smaller hardly shrinks
+constexpr std::size_t unpacked_bytes_max = 1U << 30U;
+constexpr int records_level = -4;  // no entropy coding: half the time to write and to read
+
+[[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
+  throw storage_error(storage_errc::corrupt,
+                      "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why + "; run: crema verify");
+}
+
+// The value that begins with `zstd`; empty where `records` are better left as they are.
+std::string packed(std::string_view records) {
+  // Working space is made once a thread: it is larger than what is worked on.
+  thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> packer(ZSTD_createCCtx(), &ZSTD_freeCCtx);
+  std::string out(1 + ZSTD_compressBound(records.size()), zstd);
+  const auto size = ZSTD_compressCCtx(packer.get(), out.data() + 1, out.size() - 1, records.data(), records.size(), records_level);
+  if (ZSTD_isError(size) != 0U || size >= records.size()) return {};
+  out.resize(1 + size);
+  return out;
+}
+
+std::string_view unpack(std::uint64_t first, std::string_view bytes, wire::writer& out) {
+  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> unpacker(ZSTD_createDCtx(), &ZSTD_freeDCtx);
+  const auto size = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
+  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > unpacked_bytes_max) refuse(first, "it is damaged");
+  const auto done = ZSTD_decompressDCtx(unpacker.get(), out.extend(size), size, bytes.data(), bytes.size());
+  if (ZSTD_isError(done) != 0U) refuse(first, std::string("it is damaged (") + ZSTD_getErrorName(done) + ")");
+  if (done != size) refuse(first, "it is damaged");
+  return out.view();
+}
+
+// To the block that holds the offset, or the next one; offsets inside a block have no key of their own.
+bool seek_block(cursor& at, std::uint64_t offset) {
+  const auto key = journal_key(offset);
+  if (at.seek(key) && at.key() == key) return true;
+  return at.prev() || at.seek(key);
+}
 
 // Of the changes of one key, the last one: in the order of the keys, as the store likes it best. Their bytes outlive this.
 class sorted_changes {
@@ -55,15 +100,109 @@ std::string encode_chain_end(const chain_end& end) {
 
 }  // namespace
 
+std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t partition, std::uint64_t sequence) {
+  return checksum(body, previous ^ (sequence * 0x9E3779B97F4A7C15ULL) ^ partition);
+}
+
+bool raw_record::intact() const noexcept { return seal(body, previous_checksum, partition, sequence) == checksum; }
+
+// ---- blocks
+
+bool block_builder::full() const noexcept { return records_.size() >= full_bytes; }
+
+void block_builder::add(const raw_record& r) {
+  if (empty()) {
+    first_ = last_ = r.sequence;
+    records_.reserve(full_bytes + packed_from_bytes);
+    records_.fixed64(r.previous_checksum);
+  }
+  records_.varint(r.sequence - std::exchange(last_, r.sequence));
+  records_.varint(r.partition);
+  records_.fixed64(r.checksum);
+  records_.bytes(r.body);
+}
+
+std::string block_builder::finish() {
+  const auto records = records_.view();
+  auto out = records.size() >= packed_from_bytes ? packed(records) : std::string();
+  if (out.empty()) out.append(1, plain).append(records);
+  records_.clear();
+  return out;
+}
+
+block_reader::block_reader(std::uint64_t first, std::string_view value) : first_(first), sequence_(first), rest_({}) {
+  const auto content = value.substr(value.empty() ? 0 : 1);
+  if (content.empty()) refuse(first, "it is empty");
+  switch (value.front()) {
+    case plain: rest_ = wire::reader(content); break;
+    case zstd: rest_ = wire::reader(unpack(first, content, unpacked_)); break;
+    default: refuse(first, "it is of no known kind");
+  }
+  try {
+    checksum_ = rest_.fixed64();
+  } catch (const decode_error& e) { refuse(first, e.what()); }
+}
+
+std::optional<raw_record> block_reader::next() try {
+  if (rest_.done()) return std::nullopt;
+  raw_record r;
+  r.sequence = sequence_ += rest_.varint();
+  r.partition = static_cast<std::uint16_t>(rest_.varint());
+  r.checksum = rest_.fixed64();
+  r.previous_checksum = std::exchange(checksum_, r.checksum);
+  r.body = rest_.bytes();
+  return r;
+} catch (const decode_error& e) { refuse(first_, e.what()); }
+
+void block_reader::seek(std::uint64_t offset) {
+  const auto here = [this] { return std::tuple(sequence_, checksum_, rest_); };
+  auto found = here();
+  for (auto before = found; next() && sequence_ <= offset; before = here()) found = before;
+  std::tie(sequence_, checksum_, rest_) = found;
+}
+
+// ---- reading
+
+journal_reader::journal_reader(const snapshot& s, std::uint64_t from) : at_(s.open(table::journal)), there_(seek_block(*at_, from)) {
+  if (!there_ || tail_number(at_->key()) >= from) return;
+  block_.emplace(tail_number(at_->key()), at_->value()).seek(from);
+}
+
+std::optional<raw_record> journal_reader::next() try {
+  while (there_) {
+    if (!block_) block_.emplace(tail_number(at_->key()), at_->value());
+    if (auto r = block_->next()) return r;
+    to_next_block();
+  }
+  return std::nullopt;
+} catch (...) {
+  to_next_block();
+  throw;
+}
+
+void journal_reader::to_next_block() {
+  block_.reset();
+  there_ = false;  // also where the cursor throws: a caller that skips what cannot be read comes to an end
+  there_ = at_->next();
+}
+
+std::uint64_t next_sequence(const snapshot& s) { return read_number(s, table::meta, next_sequence_key()).value_or(1); }
+
+std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types) {
+  journal_reader at(s, sequence);
+  const auto r = at.next();
+  if (!r || r->sequence != sequence) return nullptr;
+  return std::make_shared<journal_record>(decode_body(sequence, r->partition, r->body, types));
+}
+
 chain_end read_chain_end(const snapshot& s) {
   const auto bytes = s.get(table::meta, chain_key());
   if (!bytes) return {};
   wire::reader in(*bytes);
-  chain_end end;
-  end.sequence = in.fixed64();
-  end.checksum = in.fixed64();
-  return end;
+  return {.sequence = in.fixed64(), .checksum = in.fixed64()};
 }
+
+// ---- writing
 
 journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), counters_(contexts) {
   const auto now = s.read();
@@ -144,12 +283,11 @@ class journal_writer::batch {
       if (erase_if(fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
     }
     if (r.idempotency && own_row)
-      put(table::idempotency, {reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size()},
-          idempotency_value(r.idempotency->fingerprint, r.at, r.subject, *own_row));
+      put(table::idempotency, as_bytes(r.idempotency->key), idempotency_value(r.idempotency->fingerprint, r.at, r.subject, *own_row));
     if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, r.subject.context), arrivals_value(r.messages.back().first_id));
-    // The number of whoever the conversation began with counts as allocated, too: a chain that failed half-way left records under it.
+    // The number of the aggregate that began the conversation counts as allocated, too: a failed chain left records under it.
     for (const auto* a : {&r.subject, &r.correlation})
       if (a->context < log_.counters_.size()) log_.counters_[a->context] = std::max(log_.counters_[a->context], a->id);
   }

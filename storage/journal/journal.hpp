@@ -1,0 +1,123 @@
+// The journal in the store: records in blocks, chained by their checksums. journal_writer commits a batch of steps with all that follows
+// from them; journal_reader gives the records back. Format: docs/formats/journal.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage/journal/record.hpp"
+#include "storage/store.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+/// One record as it stands on disk.
+struct raw_record {
+  std::uint16_t partition = 0;
+  std::uint64_t sequence = 0;
+  std::uint64_t previous_checksum = 0;  ///< of the record before it in the journal
+  std::uint64_t checksum = 0;
+  std::string_view body;  ///< dies with its block
+
+  bool intact() const noexcept;
+};
+
+/// The record's place is part of its checksum: one that is moved or repeated is noticed.
+std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t partition, std::uint64_t sequence);
+
+/// Makes a block: records of one commit in one value, compressed where that makes it smaller. Takes them in log order, none left out,
+/// until it is full; more would make reading one of them expensive.
+class block_builder {
+ public:
+  bool empty() const noexcept { return records_.empty(); }
+  bool full() const noexcept;
+  void add(const raw_record& r);
+  /// Sequence of the first record: the block's key.
+  std::uint64_t first() const noexcept { return first_; }
+  /// The block's value. The builder is empty after it.
+  std::string finish();
+
+ private:
+  wire::writer records_;
+  std::uint64_t first_ = 0, last_ = 0;
+};
+
+class block_reader {
+ public:
+  /// Holds on to `value` where that is not compressed. Throws storage_error (corrupt).
+  block_reader(std::uint64_t first, std::string_view value);
+  block_reader(const block_reader&) = delete;
+  block_reader& operator=(const block_reader&) = delete;
+  /// Nothing at the end. Throws storage_error (corrupt) for bytes that are no record.
+  std::optional<raw_record> next();
+  /// next() goes on with the last record that begins at `offset` or before it. Throws as next().
+  void seek(std::uint64_t offset);
+
+ private:
+  const std::uint64_t first_;
+  std::uint64_t sequence_, checksum_ = 0;  // of the record before the next one
+  wire::writer unpacked_;
+  wire::reader rest_;
+};
+
+/// The first sequence that no record has yet.
+std::uint64_t next_sequence(const snapshot& s);
+
+/// The record that begins with this sequence, or null. Throws storage_error (corrupt) or decode_error.
+std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types);
+
+/// Records in log order. Belongs to the thread and the snapshot that it was made with.
+class journal_reader {
+ public:
+  /// Begins with the record that holds offset `from`, or the next one; an earlier record may come before it, as only decoding tells
+  /// how many offsets a record takes up.
+  journal_reader(const snapshot& s, std::uint64_t from);
+  /// The next record, or nothing at the end; its body dies with the next call. Throws storage_error (corrupt) for a block that cannot
+  /// be read on; the call after that begins with the next block.
+  std::optional<raw_record> next();
+
+ private:
+  void to_next_block();
+
+  std::unique_ptr<cursor> at_;
+  bool there_;                         // the cursor stands at a block
+  std::optional<block_reader> block_;  // that block; empty before its first record
+};
+
+/// Where the chain of the journal's records ends.
+struct chain_end {
+  std::uint64_t sequence = 0;  ///< of the last record; 0: there is none
+  std::uint64_t checksum = 0;
+};
+chain_end read_chain_end(const snapshot& s);
+
+/// Of one thread at a time.
+class journal_writer {
+ public:
+  /// Reads where the log ends. Throws storage_error (corrupt) where the tail does not match its checksum.
+  journal_writer(store& s, std::size_t contexts);
+
+  std::uint64_t next_sequence() const noexcept { return next_sequence_; }
+
+  /// Steps in the order of the log, in one transaction; later changes of a key replace earlier ones. Throws storage_error; then nothing may
+  /// be taken as done and the writer is not to be used again.
+  void write(std::span<commit_item> steps);
+
+ private:
+  class batch;
+
+  store& store_;
+  chain_end chain_;
+  std::vector<std::uint64_t> counters_;  ///< highest number allocated, by context
+  std::map<collection_ref, std::uint64_t> row_counts_;
+  std::uint64_t next_sequence_ = 1;
+};
+
+}  // namespace crema::storage
