@@ -15,10 +15,7 @@
 
 #include "actors/settings.hpp"
 #include "app/kafka/settings.hpp"
-#include "app/outbound/otlp_exporter.hpp"
-#include "app/outbound/postgresql/settings.hpp"
-#include "app/outbound/smtp.hpp"
-#include "app/outbound/webhook.hpp"
+#include "app/outbound/settings.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/trace.hpp"
 #include "behaviors/core/declaration.hpp"

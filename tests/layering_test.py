@@ -40,7 +40,7 @@ LIBRARIES = {
     "postgresql/": "libpq",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
-SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/otlp_exporter.hpp", "app/outbound/postgresql/settings.hpp", "app/outbound/smtp.hpp", "app/outbound/webhook.hpp", "storage/node_store.hpp",
+SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "storage/node_store.hpp",
             "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "app/kafka/settings.hpp", "http/feed/settings.hpp")
 STORES = ("storage/lmdb/", "storage/memory/", "storage/faulty/faulty_store")
 
@@ -77,7 +77,7 @@ RULES = {
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/compression.cpp", "Zstandard": lambda path: path == "http/message/compression.cpp"}),
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule(["actors", "behaviors", "app/cli", "cluster", "app/commands", "config", "http", "http/identity", "app/outbound", "base/process", "storage", "base/telemetry", "base/tls"]),
-    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path.startswith(("app/outbound/trust.", "app/outbound/webhook_signature.")), "libpq": lambda path: path == "app/outbound/postgresql/connection.cpp"}),
+    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path.startswith(("app/outbound/trust.", "app/outbound/notifications.cpp")), "libpq": lambda path: path == "app/outbound/postgresql/connection.cpp"}),
 }
 FREE = ("tests", "bench")
 
@@ -214,8 +214,8 @@ class Canaries(unittest.TestCase):
             ("app/cli/cli.cpp", "<curl/curl.h>"),
             ("http/connection/session.cpp", "<curl/curl.h>"),
             ("http/connection/session.cpp", '"app/outbound/client.hpp"'),
-            ("app/outbound/webhook.cpp", '"http/connection/session.hpp"'),
-            ("app/outbound/webhook.cpp", "<openssl/ssl.h>"),
+            ("app/outbound/notifications.cpp", '"http/connection/session.hpp"'),
+            ("app/outbound/notifications.cpp", "<openssl/ssl.h>"),
             ("app/cli/cli.cpp", '"cli.hpp"'),
             ("gadgets/one.cpp", "<vector>"),
         ]:
@@ -239,8 +239,8 @@ class Canaries(unittest.TestCase):
             ("http/connection/session.cpp", "<boost/beast.hpp>"),
             ("cluster/links/connection.cpp", "<boost/asio.hpp>"),
             ("app/outbound/trust.cpp", "<openssl/ssl.h>"),
-            ("app/outbound/transfer.cpp", "<curl/curl.h>"),
-            ("app/cli/http_client.cpp", '"app/outbound/transfer.hpp"'),
+            ("app/outbound/client.cpp", "<curl/curl.h>"),
+            ("app/cli/http_client.cpp", '"app/outbound/client.hpp"'),
             ("base/telemetry/log.cpp", "<spdlog/async.h>"),
             ("app/cli/cli.cpp", "<CLI/CLI.hpp>"),
             ("config/settings.hpp", '"actors/settings.hpp"'),

@@ -3,7 +3,7 @@
 #include <limits>
 #include <utility>
 
-#include "app/outbound/transfer.hpp"
+#include "app/outbound/client.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::cli {
@@ -17,7 +17,7 @@ constexpr std::size_t body_bytes_max = 256U << 20U;  // of an answer that is kep
 
 http_client::http_client(std::string url, std::string token) : url_(std::move(url)), token_(std::move(token)) {
   while (url_.ends_with('/')) url_.pop_back();
-  outbound::check_url({url_, url_});
+  outbound::check_url(url_, url_);
   if (url_.starts_with("https://")) trusted_ = std::make_shared<outbound::trust>("SSL_CERT_FILE", "");
 }
 
@@ -45,7 +45,7 @@ answer http_client::stream(const request& r, const std::function<void(std::strin
   out.on_header = on_header;
   out.past_proxies = outbound::is_loopback(url_);  // no proxy reaches this machine's own node
   answer a;
-  const auto got = outbound::transfer::run(std::move(out), [&](unsigned status, std::string_view piece) {
+  const auto got = outbound::send_and_wait(std::move(out), [&](unsigned status, std::string_view piece) {
     if (status < 300)
       on_piece(piece);
     else

@@ -1,4 +1,4 @@
-// What the commands that speak to a running node need of HTTP (app/outbound/transfer.hpp carries it out): one request at a time, waited
+// What the commands that speak to a running node need of HTTP (app/outbound/client.hpp carries it out): one request at a time, waited
 // for. Not for the node itself.
 #pragma once
 

@@ -8,7 +8,6 @@
 #include <stop_token>
 #include <utility>
 
-#include "app/outbound/transfer.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/identity/tokens.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -19,7 +18,7 @@ namespace {
 
 // Null: a server on this machine, without TLS.
 std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, const std::string& url, const char* why_tls) {
-  outbound::check_url({setting, url});
+  outbound::check_url(setting, url);
   if (url.starts_with("https://")) return std::make_shared<outbound::trust>(setting, "");
   if (!outbound::is_loopback(url)) throw std::invalid_argument(setting + " must begin with https://" + why_tls);
   return nullptr;
@@ -60,7 +59,7 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
 }
 
 std::string issuer_keys::fetch(bool& changed) const {
-  const auto got = outbound::transfer::run(json_request(url_, trusted_));
+  const auto got = outbound::send_and_wait(json_request(url_, trusted_));
   if (!got.trouble.empty()) return got.trouble;
   if (got.status != 200) return "status " + std::to_string(got.status);
   if (!identity::has_keys(got.body)) return "the answer has no public key for signatures";

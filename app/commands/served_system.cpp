@@ -13,6 +13,7 @@
 
 #include "actors/messaging/log_sink.hpp"
 #include "app/cli/cli.hpp"
+#include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
@@ -149,9 +150,7 @@ class single_node final : public deployment {
 
 std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, bool must_exist, const shared_parts& shared) {
   const auto& settings = s.settings;
-  const auto make_copy = [&](shard_place in) -> std::shared_ptr<view_copy> {
-    return settings.postgresql.url.empty() ? nullptr : std::make_shared<outbound::postgresql_copy>(s.system, settings.postgresql, in);
-  };
+  const auto make_copy = [&](shard_place in) { return outbound::make_postgresql_copy(s.system, settings.postgresql, in); };
   const auto directory = directory_of(settings, scope);
   const auto runtime = runtime_settings_of(settings);
   actors::node_dependencies node;

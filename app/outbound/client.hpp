@@ -1,26 +1,74 @@
-// Many HTTP exchanges under way at the same time, on one thread: for all that a node posts. Connections are kept and used again.
+// HTTP exchanges with somebody's server, and e-mails, by libcurl: one that the caller waits for, or many at a time. Start here.
 //
-// It keeps the trusts of all who post with it, so that they are read again together.
-//
-// Made by main.cpp, where something is posted, and shared by the webhook and the exporter of spans. Limits: exchanges_max at a time; one
-// more is answered at once.
+// HTTP/1.1; proxies as the usual environment variables say (http_proxy, https_proxy, all_proxy, no_proxy); TLS 1.2 or newer, where the
+// certificate is made out to the host and comes from a CA of request::trusted. A redirect is followed where it keeps the method (307,
+// 308), redirects_max times at the most, not from https:// to http://, and to another server without request::secret_headers.
+// A connection is used again only by a request with the same trust.
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "app/outbound/transfer.hpp"
+#include "app/outbound/trust.hpp"
 
 namespace crema::outbound {
 
+using std::chrono::milliseconds;
+
+inline constexpr int redirects_max = 5;
+inline constexpr std::size_t header_bytes_max = 256U << 10U;  ///< of an answer
+
+struct smtp_envelope {
+  std::string from, to;
+  std::string user, password;  ///< empty: nobody signs in
+  bool needs_tls = true;
+};
+
+struct request {
+  std::string method = "POST";
+  std::string url{};
+  std::vector<std::string> headers{};         ///< "Name: value"
+  std::vector<std::string> secret_headers{};  ///< for this server only
+  std::string body{};
+  std::string content_type = "application/json";
+  std::shared_ptr<const trust> trusted{};  ///< null: nobody, so no https:// server is believed
+  milliseconds connect_limit{5000};
+  milliseconds time_limit{5000};            ///< for the whole exchange, from looking up the name; 0: none once it is connected
+  std::size_t body_bytes_max = 64U << 10U;  ///< of the answer; beyond it the exchange ends
+  bool past_proxies = false;                ///< goes straight to its server, whatever the environment says
+  std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< told of each header field of what it answers
+  std::optional<smtp_envelope> mail{};  ///< set: the body is an e-mail, and the answer's status the last reply of SMTP
+};
+
+struct answer {
+  unsigned status = 0;       ///< 0: there was none
+  std::string trouble{};     ///< why there was none, or why its body is not whole, in a few words
+  std::string_view error{};  ///< the same in one word of a few: "timeout"; empty: no trouble
+  bool connected = false;
+  std::optional<milliseconds> retry_after{};  ///< as the server wishes, in seconds or as a date
+  std::string body{};                         ///< where nobody takes it piece by piece
+};
+
+/// Takes a piece of the body of an answer with that status.
+using piece_taker = std::function<void(unsigned status, std::string_view piece)>;
+/// `on_piece`: else the body is kept in the answer. Throws what `on_piece` and request::on_header throw.
+answer send_and_wait(request r, piece_taker on_piece = nullptr);
+
+/// Throws std::invalid_argument with one sentence, which begins with the setting's name, where nothing can be sent to the URL.
+void check_url(const std::string& setting, const std::string& url, const std::string& scheme = "http");
+bool is_loopback(const std::string& url);
+
+/// Many exchanges under way at the same time, on one thread: for all that a node posts. Connections are kept and used again. It keeps the
+/// trusts of all its users, so that they are read again together.
 class client {
  public:
-  static constexpr std::size_t exchanges_max = 4096;
+  static constexpr std::size_t exchanges_max = 4096;  ///< at a time; one more is answered at once
   using answer_taker = std::function<void(const answer&)>;
 
   client();

@@ -1,24 +1,213 @@
 #include "app/outbound/otlp_exporter.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <deque>
 #include <future>
 #include <limits>
+#include <nlohmann/json.hpp>
 #include <random>
+#include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/json.hpp"
 
 namespace crema::outbound {
 
 namespace {
 
-using steady = std::chrono::steady_clock;
+using nlohmann::json;
+
+// "%20" → " "; what is no such code stays as it is.
+std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    unsigned byte = 0;
+    if (text[i] == '%' && i + 2 < text.size() &&
+        std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, 16).ptr == text.data() + i + 3) {
+      out += static_cast<char>(byte);
+      i += 2;
+    } else {
+      out += text[i];
+    }
+  }
+  return out;
+}
+
+// Those that OpenTelemetry names, and what people commonly call a secret.
+constexpr std::array<std::string_view, 14> secret_names{
+    "awsaccesskeyid", "signature", "sig", "x-goog-signature", "x-amz-signature", "token",  "access_token",
+    "api_key",        "apikey",    "key", "password",         "client_secret",   "secret", "auth"};
+
+bool is_secret(std::string name) {
+  for (auto& c : name)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return std::ranges::count(secret_names, name) > 0;
+}
+
+// "a=1&token=REDACTED": the values of parameters that are known to hold secrets are taken out.
+std::string redacted_query(std::string_view query) {
+  std::string out;
+  while (!query.empty()) {
+    const auto end = std::min(query.find('&'), query.size());
+    const auto parameter = query.substr(0, end);
+    const auto equals = std::min(parameter.find('='), parameter.size());
+    if (equals < parameter.size() && is_secret(percent_decoded(parameter.substr(0, equals))))
+      out.append(parameter.substr(0, equals + 1)).append("REDACTED");
+    else
+      out.append(parameter);
+    query.remove_prefix(std::min(end + 1, query.size()));
+    if (!query.empty()) out += '&';
+  }
+  return out;
+}
+
+std::string redacted_url(std::string_view url) {
+  const auto query = url.find('?');
+  return query == std::string_view::npos ? std::string(url) : std::string(url.substr(0, query + 1)) + redacted_query(url.substr(query + 1));
+}
+
+// The host and port of an http:// or https:// URL; an IPv6 address without brackets.
+std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
+  const auto begin = url.find("://");
+  if (begin == std::string_view::npos) return {};
+  auto authority = url.substr(begin + 3);
+  authority = authority.substr(0, authority.find_first_of("/?#"));
+  const auto bracket = authority.find(']');
+  const auto colon = std::min(authority.find(':', bracket == std::string_view::npos ? 0 : bracket), authority.size());
+  const auto host = authority.starts_with('[') ? authority.substr(1, colon - 2) : authority.substr(0, colon);
+  const auto port = authority.substr(std::min(colon + 1, authority.size()));
+  std::uint16_t number = url.starts_with("https:") ? 443 : 80;
+  std::from_chars(port.data(), port.data() + port.size(), number);  // leaves it as it is where there is none
+  return {host, number};
+}
+
+// Span.SpanKind of trace.proto.
+enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
+
+span_kind kind_of(const telemetry::span& s) {
+  if (s.kind == "request") return span_kind::server;
+  if (s.kind == "ask" || s.kind == "notify") return span_kind::client;
+  return s.kind == "wait" ? span_kind::consumer : span_kind::internal;
+}
+
+json text(std::string_view key, std::string_view value) {
+  return {{"key", std::string(key)}, {"value", {{"stringValue", std::string(value)}}}};
+}
+
+json number(std::string_view key, std::uint64_t value) {
+  return {{"key", std::string(key)}, {"value", {{"intValue", std::to_string(value)}}}};
+}
+
+void add_text(json& to, std::string_view key, std::string_view value) {
+  if (!value.empty()) to.push_back(text(key, value));
+}
+
+// OpenTelemetry's conventions for HTTP, as they are stable since 1.23.
+void add_http(json& to, const http_exchange& h) {
+  const bool is_other = h.method == "OTHER";
+  to.push_back(text("http.request.method", is_other ? "_OTHER" : h.method));
+  if (h.status != 0) to.push_back(number("http.response.status_code", h.status));
+  to.push_back(text("network.protocol.version", h.version == 10 ? "1.0" : "1.1"));
+  if (h.url.empty()) {
+    add_text(to, "url.scheme", h.scheme);
+    add_text(to, "url.path", h.path);
+    add_text(to, "url.query", redacted_query(h.query));
+    add_text(to, "server.address", h.host);
+    if (h.port != 0) to.push_back(number("server.port", h.port));
+    add_text(to, "client.address", h.client);
+    add_text(to, "user_agent.original", h.user_agent);
+    add_text(to, "http.route", h.route);
+    if (h.status >= 500) to.push_back(text("error.type", std::to_string(h.status)));
+  } else {
+    const auto [host, port] = server_of(h.url);
+    to.push_back(text("url.full", redacted_url(h.url)));
+    add_text(to, "server.address", host);
+    to.push_back(number("server.port", port));
+    if (h.status == 0)
+      add_text(to, "error.type", h.error);
+    else if (h.status >= 400)
+      to.push_back(text("error.type", std::to_string(h.status)));
+  }
+}
+
+json attributes_of(const telemetry::span& s) {
+  auto all = json::array({text("crema.kind", s.kind)});
+  if (!s.where.empty()) {
+    all.push_back(text("crema.context", s.where));
+    if (s.id != 0) all.push_back(text("crema.aggregate", std::string(s.where) + "/" + std::to_string(s.id)));
+  }
+  if (s.http) add_http(all, *s.http);
+  if (!s.note.empty() && s.kind != "request") all.push_back(text("crema.note", s.note));
+  return all;
+}
+
+// "{method} {route}" of what was answered, "{method}" of what was posted or matched no route.
+std::string name_of(const telemetry::span& s) {
+  if (!s.http) return s.kind == "request" ? std::string(s.what) : std::string(s.kind) + " " + std::string(s.what);
+  const auto method = s.http->method == "OTHER" ? std::string("HTTP") : s.http->method;
+  return s.http->route.empty() ? method : method + " " + std::string(s.http->route);
+}
+
+json to_json(const telemetry::span& s) {
+  constexpr int error = 2;  // Status.StatusCode
+  json j = {{"traceId", trace_id_text(s.context)},
+            {"spanId", span_id_text(s.context.span_id)},
+            {"name", name_of(s)},
+            {"kind", kind_of(s)},
+            {"startTimeUnixNano", std::to_string(s.start_us * 1000)},
+            {"endTimeUnixNano", std::to_string((s.start_us + s.duration_us) * 1000)},
+            {"attributes", attributes_of(s)},
+            {"status", s.failed ? json{{"code", error}} : json::object()}};
+  if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
+  if (s.context.state) j["traceState"] = *s.context.state;
+  return j;
+}
+
+// A later one of the same key takes the place of an earlier.
+json resource_attributes(const resource& r, std::string_view system) {
+  json all = json::array();
+  const auto put = [&](std::string_view key, std::string_view value) {
+    const auto at = std::find_if(all.begin(), all.end(), [&](const json& a) { return a["key"] == key; });
+    if (at != all.end())
+      *at = text(key, value);
+    else
+      all.push_back(text(key, value));
+  };
+  put("service.name", "crema");
+  put("service.version", CREMA_VERSION);
+  for (const auto& [key, value] : r.attributes) put(key, value);
+  if (!r.service_name.empty()) put("service.name", r.service_name);
+  put("crema.system", system);
+  return all;
+}
 
 bool may_be_tried_again(unsigned status) noexcept {
   return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
 }
 
 }  // namespace
+
+std::vector<std::pair<std::string, std::string>> parse_attributes(const std::vector<std::string>& written) {
+  std::vector<std::pair<std::string, std::string>> all;
+  for (const auto& w : written)
+    if (const auto equals = w.find('='); equals != std::string::npos && equals > 0)
+      all.emplace_back(w.substr(0, equals), percent_decoded(std::string_view(w).substr(equals + 1)));
+  return all;
+}
+
+std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
+  json resources = json::array();
+  for (const auto& of_system : all) {
+    if (of_system.spans.empty()) continue;
+    json spans = json::array();
+    for (const auto& s : of_system.spans) spans.push_back(to_json(s));
+    const json scope = {{"scope", {{"name", "crema"}}}, {"spans", std::move(spans)}};
+    resources.push_back({{"resource", {{"attributes", resource_attributes(r, of_system.system)}}}, {"scopeSpans", json::array({scope})}});
+  }
+  return dump_json(json{{"resourceSpans", std::move(resources)}});
+}
 
 // Everything but stop() runs on the client's thread, which keeps it until the last call is over. At most one batch is on its way.
 class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
@@ -33,15 +222,13 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
         exported_(m.make_counter("crema_spans_exported_total", "Spans that the collector took")),
         dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not get")),
         failed_posts_(m.make_counter("crema_span_posts_failed_total", "POSTs of spans that the collector did not take")) {
-    check_url({"trace.otlp.url", s.url});
-    to_.url = s.url;
+    check_url("trace.otlp.url", s.url);
   }
 
   void start() { wait(settings_.interval); }
 
   void stop() {
-    if (stopped_) return;
-    stopped_ = true;
+    if (std::exchange(stopped_, true)) return;
     auto ended = all_ended_.get_future();
     client_.call_after(milliseconds(0), [self = shared_from_this()] { self->begin_to_stop(); });
     ended.wait();
@@ -53,6 +240,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
   }
 
  private:
+  using steady = std::chrono::steady_clock;
   struct queued {
     std::size_t source = 0;
     telemetry::span what;
@@ -69,8 +257,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
   void go_on() {
     if (on_its_way_ || ended_) return;
     take_new();
-    if (!batch_.empty()) return send();
-    next_batch();
+    batch_.empty() ? next_batch() : send();
   }
 
   void next_batch() {
@@ -79,10 +266,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     batch_.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(queue_.begin() + static_cast<std::ptrdiff_t>(n)));
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(n));
     if (!batch_.empty()) return send();
-    if (stopping_)
-      end();
-    else
-      wait(settings_.interval);
+    stopping_ ? end() : wait(settings_.interval);
   }
 
   void take_new() {
@@ -100,9 +284,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     for (const auto& q : batch_) all[q.source].spans.push_back(q.what);
     ++tries_;
     on_its_way_ = true;
-    auto r = to_;
-    r.trusted = trust_->present();
-    r.body = otlp_json(from_, all);
+    request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->present()};
     r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
     client_.send(std::move(r), [self = shared_from_this()](const answer& a) { self->on_answer(a); });
   }
@@ -117,10 +299,8 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     if (!taken) say_dropped(a);
     batch_.clear();
     take_new();
-    if (queue_.size() >= settings_.batch_spans || stopping_)
-      next_batch();
-    else
-      wait(settings_.interval);
+    if (queue_.size() >= settings_.batch_spans || stopping_) return next_batch();
+    wait(settings_.interval);
   }
 
   // Twice as long each time, at random by up to a half less; longer where the collector says so.
@@ -146,8 +326,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     go_on();
   }
   void end() {
-    if (std::exchange(ended_, true)) return;
-    all_ended_.set_value();
+    if (!std::exchange(ended_, true)) all_ended_.set_value();
   }
   milliseconds left_to_stop() const { return std::max(milliseconds(1), std::chrono::duration_cast<milliseconds>(ends_ - steady::now())); }
 
@@ -155,7 +334,6 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
   const otlp_settings settings_;
   const resource from_;
   const std::shared_ptr<const reloadable_trust> trust_;
-  request to_;
   const std::vector<span_source> sources_;
   std::minstd_rand random_;
   telemetry::counter exported_, dropped_, failed_posts_;

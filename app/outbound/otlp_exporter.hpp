@@ -8,33 +8,34 @@
 // Made by main.cpp. The rings, and the texts that their spans view, outlive it.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "app/outbound/client.hpp"
-#include "app/outbound/otlp_json.hpp"
+#include "app/outbound/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 
 namespace crema::outbound {
 
-struct otlp_settings {
-  std::string url;                ///< "http://collector:4318/v1/traces"
-  std::string ca_file;            ///< CAs beside the system's (app/outbound/trust.hpp)
-  std::size_t batch_spans = 512;  ///< of one POST, at the most
-  std::chrono::milliseconds interval{1000};
-  std::size_t queue_spans = 8192;
-  std::chrono::milliseconds timeout{5000};  ///< of one POST
-  std::chrono::milliseconds retry_min{200}, retry_max{30000};
-  unsigned tries_max = 8;
-  std::chrono::milliseconds stop_limit{2000};    ///< for what is left at the end
-  std::uint64_t seed = 0;                        ///< of the waits' jitter
-  std::string service_name;                      ///< empty: as the attributes say, else "crema"
-  std::vector<std::string> resource_attributes;  ///< "team=blue": what the spans are said to come from
+/// What all spans of this process come from.
+struct resource {
+  std::string service_name;                                     ///< empty: as the attributes say, else "crema"
+  std::vector<std::pair<std::string, std::string>> attributes;  ///< more of them: "deployment.environment.name"
 };
+/// "team=blue": the value is percent-decoded, as in OTEL_RESOURCE_ATTRIBUTES. What has no "=" is left out.
+std::vector<std::pair<std::string, std::string>> parse_attributes(const std::vector<std::string>& written);
+
+/// The spans of one system, which is a resource of its own.
+struct system_spans {
+  std::string_view system;
+  std::vector<telemetry::span> spans;
+};
+
+/// An ExportTraceServiceRequest as OTLP/HTTP carries it in JSON (opentelemetry-proto 1.x): hex ids, nanoseconds as text. Pure.
+std::string otlp_json(const resource& r, const std::vector<system_spans>& all);
 
 struct span_source {
   std::string system;

@@ -29,19 +29,11 @@ std::string system_file_text() {
 
 }  // namespace
 
-struct trust::store {
-  X509_STORE* certificates = X509_STORE_new();
-  store() = default;
-  ~store() { X509_STORE_free(certificates); }
-  store(const store&) = delete;
-  store& operator=(const store&) = delete;
-};
-
-trust::trust(const std::string& setting, const std::string& ca_file) : store_(std::make_unique<store>()), mark_(next_mark()) {
-  X509_STORE_set_default_paths(store_->certificates);  // a machine without any has nobody to trust but those of the file
-  has_system_file_ = sk_X509_OBJECT_num(X509_STORE_get0_objects(store_->certificates)) > 0;  // its directory is read when it is needed
+trust::trust(const std::string& setting, const std::string& ca_file) : store_(X509_STORE_new(), X509_STORE_free), mark_(next_mark()) {
+  X509_STORE_set_default_paths(store_.get());  // a machine without any has nobody to trust but those of the file
+  has_system_file_ = sk_X509_OBJECT_num(X509_STORE_get0_objects(store_.get())) > 0;  // its directory is read when it is needed
   ERR_clear_error();
-  if (ca_file.empty() || X509_STORE_load_locations(store_->certificates, ca_file.c_str(), nullptr) == 1) return;
+  if (ca_file.empty() || X509_STORE_load_locations(store_.get(), ca_file.c_str(), nullptr) == 1) return;
   const auto error = ERR_peek_error();
   const char* reason = ERR_SYSTEM_ERROR(error) ? std::strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
   ERR_clear_error();
@@ -49,9 +41,7 @@ trust::trust(const std::string& setting, const std::string& ca_file) : store_(st
                               ", which does not hold CA certificates in PEM: " + (reason != nullptr ? reason : "it holds none"));
 }
 
-trust::~trust() = default;
-
-void trust::give_to(void* ssl_context) const { SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(ssl_context), store_->certificates); }
+void trust::give_to(void* ssl_context) const { SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(ssl_context), store_.get()); }
 
 std::string trust::verdict_text(long verdict) {
   return verdict == X509_V_OK || verdict == X509_V_ERR_UNSPECIFIED ? std::string() : X509_verify_cert_error_string(verdict);

@@ -1,13 +1,15 @@
 // Whom an https:// server may have its certificate from: the system's CAs, from OpenSSL's usual places (SSL_CERT_FILE and SSL_CERT_DIR
-// name others), and those of a file. app/outbound/trust.* is all that knows OpenSSL.
+// name others), and those of a file.
 //
 // A trust is read when it is made, and not changed afterwards: any thread may connect with it. A reloadable_trust takes another one in its
-// place; whoever has the former keeps it.
+// place; a request that has the former keeps it.
 #pragma once
 
 #include <memory>
 #include <mutex>
 #include <string>
+
+struct x509_store_st;
 
 namespace crema::outbound {
 
@@ -16,9 +18,6 @@ class trust {
   /// `ca_file` holds one or more certificates in PEM; empty: the system's only. Throws std::invalid_argument with one sentence, which
   /// begins with `setting`, where it cannot be read or holds none.
   trust(const std::string& setting, const std::string& ca_file);
-  ~trust();
-  trust(const trust&) = delete;
-  trust& operator=(const trust&) = delete;
 
   /// `ssl_context` is libcurl's, of one connection.
   void give_to(void* ssl_context) const;
@@ -30,8 +29,7 @@ class trust {
   static std::string verdict_text(long verdict);
 
  private:
-  struct store;
-  std::unique_ptr<store> store_;
+  const std::unique_ptr<x509_store_st, void (*)(x509_store_st*)> store_;
   const std::string mark_;
   bool has_system_file_ = false;
 };

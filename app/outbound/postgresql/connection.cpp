@@ -13,10 +13,12 @@ namespace crema::outbound {
 
 namespace {
 
-struct result_deleter {
+struct libpq_deleter {
   void operator()(PGresult* r) const noexcept { ::PQclear(r); }
+  void operator()(PGconn* s) const noexcept { ::PQfinish(s); }
 };
-using result = std::unique_ptr<PGresult, result_deleter>;
+using result_ptr = std::unique_ptr<PGresult, libpq_deleter>;
+using connection_ptr = std::unique_ptr<PGconn, libpq_deleter>;
 
 // The server's first line says what; the rest is for those who wrote the statement.
 std::string first_line(const char* message) {
@@ -25,11 +27,6 @@ std::string first_line(const char* message) {
 }
 
 constexpr int look_for_stop_every_ms = 100;
-
-struct server_deleter {
-  void operator()(PGconn* s) const noexcept { ::PQfinish(s); }
-};
-using connection_ptr = std::unique_ptr<PGconn, server_deleter>;
 
 connection_ptr begin(const std::string& url, const std::string& password) {
   // What stands behind the URL is stronger than it. A server that is gone without a word is noticed.
@@ -94,7 +91,7 @@ void connection::fail() const { throw copy_failed(server_ == nullptr ? "not conn
 
 const std::string& connection::prepare(const std::string& sql) {
   const auto [at, fresh] = prepared_.try_emplace(sql, "s" + std::to_string(prepared_.size()));
-  if (fresh && ::PQresultStatus(result(::PQprepare(server_, at->second.c_str(), sql.c_str(), 0, nullptr)).get()) != PGRES_COMMAND_OK)
+  if (fresh && ::PQresultStatus(result_ptr(::PQprepare(server_, at->second.c_str(), sql.c_str(), 0, nullptr)).get()) != PGRES_COMMAND_OK)
     fail();
   return at->second;
 }
@@ -104,9 +101,9 @@ connection::rows connection::query(const std::string& sql, const std::vector<val
   texts.reserve(parameters.size());
   for (const auto& p : parameters) texts.push_back(p ? p->c_str() : nullptr);
   constexpr int as_text = 0;
-  const result r(parameters.empty() ? ::PQexec(server_, sql.c_str())
-                                    : ::PQexecPrepared(server_, prepare(sql).c_str(), static_cast<int>(texts.size()), texts.data(), nullptr,
-                                                       nullptr, as_text));
+  const result_ptr r(parameters.empty() ? ::PQexec(server_, sql.c_str())
+                                        : ::PQexecPrepared(server_, prepare(sql).c_str(), static_cast<int>(texts.size()), texts.data(),
+                                                           nullptr, nullptr, as_text));
   const auto status = ::PQresultStatus(r.get());
   if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) fail();
   rows all(static_cast<std::size_t>(::PQntuples(r.get())));
@@ -121,19 +118,15 @@ connection::rows connection::query(const std::string& sql, const std::vector<val
 
 void connection::copy(const std::string& into, const std::string& lines) {
   if (lines.empty()) return;
-  if (::PQresultStatus(result(::PQexec(server_, ("COPY " + into + " FROM STDIN").c_str())).get()) != PGRES_COPY_IN) fail();
+  if (::PQresultStatus(result_ptr(::PQexec(server_, ("COPY " + into + " FROM STDIN").c_str())).get()) != PGRES_COPY_IN) fail();
   constexpr std::size_t piece = 1U << 20U;
   for (std::size_t at = 0; at < lines.size(); at += piece)
     if (::PQputCopyData(server_, lines.data() + at, static_cast<int>(std::min(piece, lines.size() - at))) != 1) fail();
   if (::PQputCopyEnd(server_, nullptr) != 1) fail();
-  bool done = true;
-  std::string why;
-  while (const result r{::PQgetResult(server_)})
-    if (::PQresultStatus(r.get()) != PGRES_COMMAND_OK) {
-      done = false;
-      why = first_line(::PQresultErrorMessage(r.get()));
-    }
-  if (!done) throw copy_failed(why);
+  std::optional<std::string> why;
+  while (const result_ptr r{::PQgetResult(server_)})
+    if (::PQresultStatus(r.get()) != PGRES_COMMAND_OK) why = first_line(::PQresultErrorMessage(r.get()));
+  if (why) throw copy_failed(*why);
 }
 
 }  // namespace crema::outbound

@@ -1,14 +1,312 @@
 #include "app/outbound/postgresql/postgresql_copy.hpp"
 
+#include <algorithm>
+#include <cctype>
+#include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <stdexcept>
+#include <unordered_map>
 
-#include "app/outbound/postgresql/columns.hpp"
+#include "app/outbound/postgresql/connection.hpp"
+#include "behaviors/core/declaration.hpp"
 #include "behaviors/core/json.hpp"
 #include "behaviors/core/text.hpp"
 
 namespace crema::outbound {
 
 namespace {
+
+// ---- a record's fields as columns: their types, and values as texts in both directions
+
+// PostgreSQL has no year 0.
+constexpr timestamp first_time{-62135596800000};
+constexpr std::int64_t first_date = 10101;
+
+const char* column_type(field_kind k) noexcept {
+  switch (k) {
+    case field_kind::integer: return "bigint";
+    case field_kind::decimal: return "numeric";
+    case field_kind::boolean: return "boolean";
+    case field_kind::time: return "timestamptz";
+    case field_kind::date: return "date";
+    case field_kind::text:
+    case field_kind::literal: break;
+  }
+  return "text";
+}
+
+std::optional<std::string> text_of_number(const field_spec& f, std::int64_t n) {
+  switch (f.kind) {
+    case field_kind::time: return to_iso_text(std::max(timestamp{n}, first_time));
+    case field_kind::date: {
+      if (n == 0) return std::nullopt;  // none
+      char text[24];
+      std::snprintf(text, sizeof(text), "%08lld", static_cast<long long>(std::max(n, first_date)));
+      return text;
+    }
+    case field_kind::literal: {
+      const auto at = static_cast<std::size_t>(n);
+      return at < f.literals.size() ? std::optional<std::string>(f.literals[at]) : std::nullopt;
+    }
+    default: return std::to_string(n);
+  }
+}
+
+scalar scalar_from(const field_spec& f, const std::string& text) {
+  switch (f.kind) {
+    case field_kind::text: return std::string_view(text);
+    case field_kind::boolean: return text == "t";
+    case field_kind::decimal: {
+      decimal d;
+      (void)parse_decimal(text, d);
+      return d;
+    }
+    case field_kind::time: {
+      timestamp t;
+      (void)parse_iso_text(text, t);
+      return t.ms;
+    }
+    case field_kind::literal: return std::int64_t{std::find(f.literals.begin(), f.literals.end(), text) - f.literals.begin()};
+    case field_kind::integer:
+    case field_kind::date: break;
+  }
+  return std::int64_t{std::stoll(text)};
+}
+
+// "phoneNumber" → "\"phone_number\"": an identifier in SQL.
+std::string sql_name(std::string_view name) {
+  std::string out = "\"";
+  for (const char c : name) {
+    const auto code = static_cast<unsigned char>(c);
+    if (std::isupper(code) != 0) out += '_';
+    out += static_cast<char>(std::tolower(code));
+  }
+  return out + '"';
+}
+
+// ",\"phone_number\",\"created\"": as SELECT wants them, so that row_from_columns reads them.
+std::string column_readings(const record_type& type) {
+  std::string out;
+  for (const auto& f : type.fields) {
+    const auto column = sql_name(f.name);
+    if (f.kind == field_kind::time)
+      out += ",to_char(" + column + " AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')";
+    else if (f.kind == field_kind::date)
+      out += ",to_char(" + column + ", 'YYYYMMDD')";
+    else
+      out += "," + column;
+  }
+  return out;
+}
+
+// A value as a parameter of a statement.
+std::optional<std::string> parameter_text(const field_spec& f, const scalar& s) {
+  if (const auto* n = std::get_if<std::int64_t>(&s)) return text_of_number(f, *n);
+  if (const auto* t = std::get_if<std::string_view>(&s)) return std::string(*t);
+  if (const auto* b = std::get_if<bool>(&s)) return *b ? "t" : "f";
+  if (const auto* d = std::get_if<decimal>(&s)) {
+    std::string text;
+    append_text(text, *d);
+    return text;
+  }
+  return std::nullopt;
+}
+
+void append_copy_text(std::string& line, std::string_view text) {
+  for (const char c : text) {
+    switch (c) {
+      case '\\': line += "\\\\"; break;
+      case '\t': line += "\\t"; break;
+      case '\n': line += "\\n"; break;
+      case '\r': line += "\\r"; break;
+      default: line += c;
+    }
+  }
+}
+
+// "\t01012345678\t2": a line of COPY goes on with them.
+void append_columns(std::string& line, const value& row) {
+  for (const auto& f : row.type().fields) {
+    line += '\t';
+    if (const auto text = parameter_text(f, f.get(row.data())))
+      append_copy_text(line, *text);
+    else
+      line += "\\N";
+  }
+}
+
+// `texts`: its number, then its columns.
+value row_from_columns(const record_type& type, const std::vector<connection::value>& texts) {
+  auto row = type.make();
+  for (std::size_t i = 0; i < type.fields.size(); ++i) {
+    const auto& f = type.fields[i];
+    const auto& text = texts[1 + i];
+    if (text)
+      f.set(row.get(), scalar_from(f, *text));
+    else if (f.nullable)
+      f.set(row.get(), {});
+  }
+  return {type, std::move(row)};
+}
+
+// ---- one view
+
+std::string key_of(const finder_declaration& finder, const record_type& type, const std::vector<scalar>& arguments) {
+  std::string key = finder.name;
+  for (std::size_t i = 0; i < arguments.size(); ++i)
+    key += '\0' + parameter_text(type.fields[finder.fields[i]], arguments[i]).value_or(std::string(1, '\1'));
+  return key;
+}
+
+std::string key_of(const finder_declaration& finder, const value& row) {
+  std::vector<scalar> values;
+  for (const auto field : finder.fields) values.push_back(row.type().fields[field].get(row.data()));
+  return key_of(finder, row.type(), values);
+}
+
+std::string table_definition(const view_declaration& view, const std::string& schema) {
+  const auto& type = *view.resource.row;
+  const auto table = schema + "." + sql_name(view.resource.collection);
+  auto sql = "CREATE TABLE " + table + " (id bigint PRIMARY KEY";
+  for (const auto& f : type.fields) sql += "," + sql_name(f.name) + " " + column_type(f.kind);
+  sql += ");\n";
+  for (const auto& f : view.resource.finders) {
+    if (f.sum_of) continue;
+    std::string columns;
+    for (const auto field : f.fields) columns.append(sql_name(type.fields[field].name)).append(",");
+    sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
+  }
+  return sql;
+}
+
+// The rows of one view in its table: those that were looked at or changed lately are in memory, so that most changes ask for nothing.
+// Nobody else writes the table. Belongs to the thread of its connection; throws copy_failed.
+class view_table final : public row_store {
+ public:
+  // `schema`: quoted. `last_number`: the highest that next_id() ever gave. `remembered_max`: rows between two calls of write().
+  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_place in, std::uint64_t last_number,
+             std::size_t remembered_max)
+      : server_(server),
+        view_(view),
+        table_(schema + "." + sql_name(view.resource.collection)),
+        remembered_max_(remembered_max),
+        in_(in),
+        last_number_(last_number) {
+    highest_ = highest_stored_ = std::stoull(*server_.query("SELECT coalesce(max(id), 0) FROM " + table_).front().front());
+    has_all_last_ids_ = highest_ == 0;
+  }
+
+  value get(std::uint64_t id) override { return find(id).row; }
+  void erase(std::uint64_t id) override { put(id, {}); }
+  std::uint64_t next_id() override { return last_number_ = next_number(last_number_, in_); }
+  std::uint64_t last_number() const noexcept { return last_number_; }
+
+  void put(std::uint64_t id, value row) override {
+    const bool is_new = id > highest_;
+    const bool changes_old_row = !is_new && !asked_for_.empty();
+    auto& e = changes_old_row ? find(id) : rows_[id];
+    const auto stays = [&](const finder_declaration* f) { return e.row && row && key_of(*f, e.row) == key_of(*f, row); };
+    if (changes_old_row && !std::all_of(asked_for_.begin(), asked_for_.end(), stays)) {
+      old_rows_changed_ = true;
+      has_all_last_ids_ = false;
+      for (const auto* const f : asked_for_)
+        for (const auto* const r : {&e.row, &row})
+          if (*r) last_ids_.erase(key_of(*f, *r));
+    } else if (is_new && row) {
+      for (const auto* const f : asked_for_) last_ids_[key_of(*f, row)] = id;
+    }
+    e.row = std::move(row);
+    if (!e.is_changed) changed_.push_back(id);
+    e.is_changed = true;
+    highest_ = std::max(highest_, id);
+  }
+
+  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+    const auto& finders = view_.resource.finders;
+    const auto finder = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == name; });
+    if (finder == finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
+    const bool is_first = asked_for_.insert(&*finder).second;
+    if (is_first && highest_ > 0) has_all_last_ids_ = false;
+    if (is_first || old_rows_changed_) write();
+    const auto key = key_of(*finder, *view_.resource.row, arguments);
+    auto at = last_ids_.find(key);
+    if (at == last_ids_.end() && has_all_last_ids_) return {};
+    if (at == last_ids_.end()) at = last_ids_.emplace(key, last_stored(*finder, arguments)).first;
+    return at->second == 0 ? value{} : get(at->second);
+  }
+
+  // Writes what was changed, within the transaction that is open.
+  void write() {
+    std::string replaced, lines;
+    for (const auto id : changed_) {
+      auto& e = rows_[id];
+      if (id <= highest_stored_) replaced += (replaced.empty() ? "" : ",") + std::to_string(id);
+      if (e.row) {
+        lines += std::to_string(id);
+        append_columns(lines, e.row);
+        lines += '\n';
+      }
+      e.is_changed = false;
+    }
+    if (!replaced.empty()) server_.query("DELETE FROM " + table_ + " WHERE id = ANY($1::bigint[])", {"{" + replaced + "}"});
+    server_.copy(table_, lines);
+    changed_.clear();
+    old_rows_changed_ = false;
+    highest_stored_ = highest_;
+    if (rows_.size() > remembered_max_) rows_.clear();
+    if (last_ids_.size() > remembered_max_) {
+      last_ids_.clear();
+      has_all_last_ids_ = false;
+    }
+  }
+
+ private:
+  struct entry {
+    value row;
+    bool is_changed = false;
+  };
+
+  entry& find(std::uint64_t id) {
+    const auto [at, fresh] = rows_.try_emplace(id);
+    if (fresh && id <= highest_stored_) {
+      const auto& type = *view_.resource.row;
+      const auto found = server_.query("SELECT id" + column_readings(type) + " FROM " + table_ + " WHERE id = $1", {std::to_string(id)});
+      if (!found.empty()) at->second.row = row_from_columns(type, found.front());
+    }
+    return at->second;
+  }
+
+  std::uint64_t last_stored(const finder_declaration& finder, const std::vector<scalar>& arguments) {
+    auto sql = "SELECT coalesce(max(id), 0) FROM " + table_ + " WHERE true";
+    std::vector<connection::value> parameters;
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      const auto& f = view_.resource.row->fields[finder.fields[i]];
+      parameters.push_back(parameter_text(f, arguments[i]));
+      sql.append(" AND ").append(sql_name(f.name)).append(" = $").append(std::to_string(parameters.size()));
+    }
+    return std::stoull(*server_.query(sql, parameters).front().front());
+  }
+
+  connection& server_;
+  const view_declaration& view_;
+  const std::string table_;
+  const std::size_t remembered_max_;  // of rows, and of what last() found
+  const shard_place in_;
+  std::uint64_t last_number_;
+  // Most rows are new ones at the end, and need not be looked for.
+  std::uint64_t highest_ = 0, highest_stored_ = 0;
+  std::unordered_map<std::uint64_t, entry> rows_;
+  std::vector<std::uint64_t> changed_;  // and not written
+
+  // What last() found, by finder and arguments: the number of a row, 0 for none. put() keeps it up.
+  std::unordered_map<std::string, std::uint64_t> last_ids_;
+  std::set<const finder_declaration*> asked_for_;  // the finders
+  bool has_all_last_ids_;                          // what is missing there is not in the table either, as that was empty at first
+  bool old_rows_changed_ = false;                  // since the last write()
+};
+
+// ---- all views, and the events
 
 constexpr auto events_columns =
     "(event_offset bigint PRIMARY KEY, context text, id bigint, type text, recorded_at timestamptz, trace_id text, data jsonb)";
@@ -20,157 +318,173 @@ constexpr auto mark = "made by crema, and replaced by it";
 std::string of_shard(shard_place in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
 
 // bytea, as PostgreSQL writes and reads it.
-std::string hex_text(std::string_view bytes) { return "\\x" + to_hex(bytes); }
+std::string bytea_text(std::string_view bytes) { return "\\x" + to_hex(bytes); }
 
-std::string bytes_of(const std::string& hex) {
+std::string bytea_bytes(const std::string& hex) {
   std::string out;
   for (std::size_t at = 2; at + 1 < hex.size(); at += 2) out += static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16));
   return out;
 }
 
+class postgresql_copy final : public view_copy {
+ public:
+  postgresql_copy(const system_declaration& system, postgresql_settings settings, shard_place in)
+      : system_(system), settings_(std::move(settings)), in_(in) {}
+
+  std::string open(std::string_view history, const std::stop_token& stop) override {
+    tables_.clear();
+    events_.clear();
+    in_transaction_ = false;
+    server_.open(settings_.url, settings_.password, stop);
+    if (const auto encoding = server_.query("SHOW server_encoding").front().front(); encoding != "UTF8")
+      throw copy_failed("the database is encoded in " + *encoding + ": create one with ENCODING 'UTF8'");
+    // The lock ends with the connection, and that soon after its node was lost.
+    server_.query(
+        "SET client_min_messages = warning; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3");
+    if (server_.query("SELECT pg_try_advisory_lock(hashtext('crema'), hashtext($1))", {system_.name + of_shard(in_)}).front().front() !=
+        "t")
+      throw copy_failed("another node copies to this database");
+    server_.query("BEGIN");
+    find_or_make_schema(std::string(history));
+    server_.query("COMMIT");
+
+    const auto stored = server_.query("SELECT checkpoint, numbers, published FROM " + copies_ + " WHERE schema = $1", {schema_}).front();
+    const auto numbers = json_or_throw(stored[1].value_or("{}"));
+    is_published_ = stored[2] == "t";
+    for (const auto& v : system_.views)
+      tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, numbers.value(v.name, std::uint64_t{0}),
+                                                     settings_.remembered_max));
+    return bytea_bytes(stored[0].value_or(""));
+  }
+
+  void close() noexcept override { server_.close(); }
+  void give_up() override { server_.query("UPDATE " + copies_ + " SET history = '' WHERE schema = $1", {schema_}); }
+
+  row_store& rows_of(const view_declaration& view) override {
+    begin();  // a table may have to write before the commit
+    return *tables_.at(view.index);
+  }
+
+  void add(const stored_event& e) override {
+    events_ += std::to_string(e.offset * in_.shards + in_.shard) + '\t' + system_.contexts[e.context].name + '\t' + std::to_string(e.id) +
+               '\t' + std::string(e.event.type().name) + '\t' + to_iso_text(e.at) + '\t' + trace_id_text(e.trace) + '\t';
+    std::string data = "{";
+    append_json_fields(data, e.event.type(), e.event.data());
+    append_copy_text(events_, data + "}");
+    events_ += '\n';
+  }
+
+  void commit(const progress& p) override {
+    begin();
+    auto numbers = nlohmann::json::object();
+    for (const auto& v : system_.views) {
+      auto& table = *tables_[v.index];
+      table.write();
+      if (table.last_number() > 0) numbers[v.name] = table.last_number();
+    }
+    server_.copy(sql_name(schema_) + ".events", events_);
+    events_.clear();
+    const auto up_to = p.up_to.ms == 0 ? std::nullopt : connection::value(to_iso_text(p.up_to));
+    server_.query("UPDATE " + copies_ + " SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea," +
+                      " numbers = $5::jsonb WHERE schema = $1",
+                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(numbers)});
+    if (p.caught_up && !is_published_) publish();
+    server_.query("COMMIT");
+    in_transaction_ = false;
+    is_published_ = is_published_ || p.caught_up;
+  }
+
+ private:
+  std::string definition(const std::string& schema) const {
+    std::string sql;
+    for (const auto& v : system_.views) sql += table_definition(v, schema);
+    sql += "CREATE TABLE " + schema + ".events " + events_columns + ";\n";
+    return sql + "CREATE INDEX ON " + schema + ".events (context, id);\n";
+  }
+
+  void find_or_make_schema(const std::string& history) {
+    server_.query("CREATE SCHEMA IF NOT EXISTS " + sql_name(system_.name));
+    server_.query(
+        "CREATE TABLE IF NOT EXISTS " + copies_ +
+        " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, history text NOT NULL,"
+        " made_by text NOT NULL, checkpoint bytea, numbers jsonb)");
+    server_.query("ALTER TABLE " + copies_ + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
+                  " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
+    const auto made_by = definition("");
+    const auto found = server_.query(
+        "SELECT schema FROM " + copies_ + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {history, made_by});
+    if (!found.empty()) {
+      schema_ = *found.front().front();
+      return;
+    }
+    const auto prefix = system_.name + "_copy_" + of_shard(in_);
+    int number = 1;
+    while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {prefix + std::to_string(number)}).empty()) ++number;
+    schema_ = prefix + std::to_string(number);
+    server_.query("CREATE SCHEMA " + sql_name(schema_) + "; COMMENT ON SCHEMA " + sql_name(schema_) + " IS '" + mark + "'");
+    server_.query(definition(sql_name(schema_)));
+    server_.query(
+        "INSERT INTO " + copies_ + " (schema, published, position, history, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
+        {schema_, history, made_by, std::to_string(in_.shard), std::to_string(in_.shards)});
+  }
+
+  void begin() {
+    if (!in_transaction_) server_.query("BEGIN");
+    in_transaction_ = true;
+  }
+
+  // Those of several shards are shown once each has caught up.
+  void publish() {
+    const auto shard = std::to_string(in_.shard), shards = std::to_string(in_.shards);
+    server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is published"});
+    server_.query("UPDATE " + copies_ + " SET published = true WHERE schema = $1", {schema_});
+    server_.query("DELETE FROM " + copies_ + " WHERE shard = $1 AND shards = $2 AND schema <> $3", {shard, shards, schema_});
+    std::vector<std::string> schemas;
+    for (const auto& row : server_.query("SELECT schema FROM " + copies_ + " WHERE published AND shards = $1 ORDER BY shard", {shards}))
+      schemas.push_back(*row.front());
+    if (schemas.size() < in_.shards) return;
+    publish("events", schemas);
+    for (const auto& v : system_.views) publish(v.resource.collection, schemas);
+    server_.query("DELETE FROM " + copies_ + " WHERE shards <> $1", {shards});
+    const auto replaced = server_.query(
+        "SELECT nspname FROM pg_namespace WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2 AND nspname NOT IN"
+        " (SELECT schema FROM " +
+            copies_ + ")",
+        {system_.name + "_copy_", mark});
+    for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
+  }
+
+  // What others built on a view, and their grants, stay: a new version has further columns at the end. Only other columns than these, as
+  // before a release, need another view, which is made unless somebody's own depends on it.
+  void publish(const std::string& name, const std::vector<std::string>& schemas) {
+    const auto view = sql_name(system_.name) + "." + sql_name(name);
+    auto definition = " VIEW " + view + " AS ";
+    for (const auto& schema : schemas)
+      definition += (schema == schemas.front() ? "SELECT * FROM " : " UNION ALL SELECT * FROM ") + sql_name(schema) + "." + sql_name(name);
+    server_.query("SAVEPOINT before");
+    try {
+      server_.query("CREATE OR REPLACE" + definition);
+    } catch (const copy_failed&) { server_.query("ROLLBACK TO before; DROP VIEW IF EXISTS " + view + "; CREATE" + definition); }
+  }
+
+  const system_declaration& system_;
+  const postgresql_settings settings_;
+  const shard_place in_;
+  const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists them
+  connection server_;
+
+  // Of the present connection.
+  std::string schema_;         // the tables' own
+  bool is_published_ = false;  // the views show them
+  bool in_transaction_ = false;
+  std::vector<std::unique_ptr<view_table>> tables_;  // by the view's index
+  std::string events_;                               // lines to copy
+};
+
 }  // namespace
 
-postgresql_copy::postgresql_copy(const system_declaration& system, postgresql_settings settings, shard_place in)
-    : system_(system), settings_(std::move(settings)), in_(in) {}
-
-std::string postgresql_copy::definition(const std::string& schema) const {
-  std::string sql;
-  for (const auto& v : system_.views) sql += view_table::definition(v, schema);
-  sql += "CREATE TABLE " + schema + ".events " + events_columns + ";\n";
-  return sql + "CREATE INDEX ON " + schema + ".events (context, id);\n";
-}
-
-std::string postgresql_copy::open(std::string_view history, const std::stop_token& stop) {
-  tables_.clear();
-  events_.clear();
-  in_transaction_ = false;
-  server_.open(settings_.url, settings_.password, stop);
-  if (const auto encoding = server_.query("SHOW server_encoding").front().front(); encoding != "UTF8")
-    throw copy_failed("the database is encoded in " + *encoding + ": create one with ENCODING 'UTF8'");
-  // The lock ends with the connection, and that soon after its node was lost.
-  server_.query(
-      "SET client_min_messages = warning; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3");
-  if (server_.query("SELECT pg_try_advisory_lock(hashtext('crema'), hashtext($1))", {system_.name + of_shard(in_)}).front().front() != "t")
-    throw copy_failed("another node copies to this database");
-  server_.query("BEGIN");
-  find_or_make_schema(std::string(history));
-  server_.query("COMMIT");
-
-  const auto stored =
-      server_.query("SELECT checkpoint, numbers, published FROM " + sql_name(system_.name) + ".copies WHERE schema = $1", {schema_})
-          .front();
-  const auto numbers = json_or_throw(stored[1].value_or("{}"));
-  is_published_ = stored[2] == "t";
-  for (const auto& v : system_.views)
-    tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, numbers.value(v.name, std::uint64_t{0}),
-                                                   settings_.remembered_max));
-  return bytes_of(stored[0].value_or(""));
-}
-
-void postgresql_copy::give_up() {
-  server_.query("UPDATE " + sql_name(system_.name) + ".copies SET history = '' WHERE schema = $1", {schema_});
-}
-
-void postgresql_copy::find_or_make_schema(const std::string& history) {
-  const auto own = sql_name(system_.name);
-  const auto copies = own + ".copies";
-  server_.query("CREATE SCHEMA IF NOT EXISTS " + own);
-  server_.query("CREATE TABLE IF NOT EXISTS " + copies +
-                " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, history text NOT NULL,"
-                " made_by text NOT NULL, checkpoint bytea, numbers jsonb)");
-  server_.query("ALTER TABLE " + copies + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
-                " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
-  const auto made_by = definition("");
-  const auto found = server_.query("SELECT schema FROM " + copies + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1",
-                                   {history, made_by});
-  if (!found.empty()) {
-    schema_ = *found.front().front();
-    return;
-  }
-  const auto prefix = system_.name + "_copy_" + of_shard(in_);
-  int number = 1;
-  while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {prefix + std::to_string(number)}).empty()) ++number;
-  schema_ = prefix + std::to_string(number);
-  server_.query("CREATE SCHEMA " + sql_name(schema_) + "; COMMENT ON SCHEMA " + sql_name(schema_) + " IS '" + mark + "'");
-  server_.query(definition(sql_name(schema_)));
-  server_.query(
-      "INSERT INTO " + copies + " (schema, published, position, history, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
-      {schema_, history, made_by, std::to_string(in_.shard), std::to_string(in_.shards)});
-}
-
-void postgresql_copy::begin() {
-  if (!in_transaction_) server_.query("BEGIN");
-  in_transaction_ = true;
-}
-
-row_store& postgresql_copy::rows_of(const view_declaration& view) {
-  begin();  // a table may have to write before the commit
-  return *tables_.at(view.index);
-}
-
-void postgresql_copy::add(const stored_event& e) {
-  events_ += std::to_string(e.offset * in_.shards + in_.shard) + '\t' + system_.contexts[e.context].name + '\t' + std::to_string(e.id) +
-             '\t' + std::string(e.event.type().name) + '\t' + to_iso_text(e.at) + '\t' + trace_id_text(e.trace) + '\t';
-  std::string data = "{";
-  append_json_fields(data, e.event.type(), e.event.data());
-  append_copy_text(events_, data + "}");
-  events_ += '\n';
-}
-
-void postgresql_copy::commit(const progress& p) {
-  begin();
-  auto numbers = nlohmann::json::object();
-  for (const auto& v : system_.views) {
-    auto& table = *tables_[v.index];
-    table.write();
-    if (table.last_number() > 0) numbers[v.name] = table.last_number();
-  }
-  server_.copy(sql_name(schema_) + ".events", events_);
-  events_.clear();
-  const auto up_to = p.up_to.ms == 0 ? std::nullopt : connection::value(to_iso_text(p.up_to));
-  server_.query("UPDATE " + sql_name(system_.name) +
-                    ".copies SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea, numbers = $5::jsonb "
-                    "WHERE schema = $1",
-                {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, hex_text(p.checkpoint), dump_json(numbers)});
-  if (p.caught_up && !is_published_) publish();
-  server_.query("COMMIT");
-  in_transaction_ = false;
-  is_published_ = is_published_ || p.caught_up;
-}
-
-// Those of several shards are shown once each has caught up.
-void postgresql_copy::publish() {
-  const auto copies = sql_name(system_.name) + ".copies";
-  const auto shard = std::to_string(in_.shard), shards = std::to_string(in_.shards);
-  server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is published"});
-  server_.query("UPDATE " + copies + " SET published = true WHERE schema = $1", {schema_});
-  server_.query("DELETE FROM " + copies + " WHERE shard = $1 AND shards = $2 AND schema <> $3", {shard, shards, schema_});
-  std::vector<std::string> schemas;
-  for (const auto& row : server_.query("SELECT schema FROM " + copies + " WHERE published AND shards = $1 ORDER BY shard", {shards}))
-    schemas.push_back(*row.front());
-  if (schemas.size() < in_.shards) return;
-  publish("events", schemas);
-  for (const auto& v : system_.views) publish(v.resource.collection, schemas);
-  server_.query("DELETE FROM " + copies + " WHERE shards <> $1", {shards});
-  const auto replaced = server_.query(
-      "SELECT nspname FROM pg_namespace WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2 AND nspname NOT IN"
-      " (SELECT schema FROM " +
-          copies + ")",
-      {system_.name + "_copy_", mark});
-  for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
-}
-
-// What others built on a view, and their grants, stay: a new version has further columns at the end. Only other columns than these, as
-// before a release, need another view, which is made unless somebody's own depends on it.
-void postgresql_copy::publish(const std::string& name, const std::vector<std::string>& schemas) {
-  const auto view = sql_name(system_.name) + "." + sql_name(name);
-  auto definition = " VIEW " + view + " AS ";
-  for (const auto& schema : schemas)
-    definition += (schema == schemas.front() ? "SELECT * FROM " : " UNION ALL SELECT * FROM ") + sql_name(schema) + "." + sql_name(name);
-  server_.query("SAVEPOINT before");
-  try {
-    server_.query("CREATE OR REPLACE" + definition);
-  } catch (const copy_failed&) { server_.query("ROLLBACK TO before; DROP VIEW IF EXISTS " + view + "; CREATE" + definition); }
+std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_place in) {
+  return settings.url.empty() ? nullptr : std::make_shared<postgresql_copy>(system, settings, in);
 }
 
 }  // namespace crema::outbound

@@ -6,45 +6,13 @@
 #pragma once
 
 #include <memory>
-#include <string>
-#include <vector>
 
-#include "app/outbound/postgresql/connection.hpp"
-#include "app/outbound/postgresql/settings.hpp"
-#include "app/outbound/postgresql/view_table.hpp"
+#include "app/outbound/settings.hpp"
 #include "behaviors/core/view_copy.hpp"
 
 namespace crema::outbound {
 
-class postgresql_copy final : public view_copy {
- public:
-  postgresql_copy(const system_declaration& system, postgresql_settings settings, shard_place in = {});
-
-  std::string open(std::string_view history, const std::stop_token& stop) override;
-  void close() noexcept override { server_.close(); }
-  void give_up() override;
-  row_store& rows_of(const view_declaration& view) override;
-  void add(const stored_event& event) override;
-  void commit(const progress& p) override;
-
- private:
-  std::string definition(const std::string& schema) const;
-  void find_or_make_schema(const std::string& history);
-  void begin();
-  void publish();
-  void publish(const std::string& name, const std::vector<std::string>& schemas);
-
-  const system_declaration& system_;
-  const postgresql_settings settings_;
-  const shard_place in_;
-  connection server_;
-
-  // Of the present connection.
-  std::string schema_;         ///< the tables' own
-  bool is_published_ = false;  ///< the views show them
-  bool in_transaction_ = false;
-  std::vector<std::unique_ptr<view_table>> tables_;  ///< by the view's index
-  std::string events_;                               ///< lines to copy
-};
+/// Null where the settings name no database. `system` outlives it.
+std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const postgresql_settings& settings, shard_place in);
 
 }  // namespace crema::outbound

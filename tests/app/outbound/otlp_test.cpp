@@ -7,7 +7,6 @@
 #include <thread>
 
 #include "app/outbound/otlp_exporter.hpp"
-#include "app/outbound/otlp_json.hpp"
 #include "tests/app/outbound/receiver.hpp"
 #include "tests/support/certificates.hpp"
 

@@ -3,7 +3,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>
 
-#include "app/outbound/transfer.hpp"
+#include "app/outbound/client.hpp"
 #include "tests/app/outbound/receiver.hpp"
 #include "tests/support/certificates.hpp"
 #include "tests/support/environment_variable.hpp"
@@ -23,7 +23,7 @@ outbound::answer post_to(const std::string& url, const std::string& ca_file, mil
   r.body = "{}";
   r.time_limit = r.connect_limit = timeout;
   r.trusted = std::make_shared<outbound::trust>("notify.webhookCaFile", ca_file);
-  return outbound::transfer::run(r);
+  return outbound::send_and_wait(r);
 }
 
 }  // namespace
@@ -124,7 +124,7 @@ TEST_CASE("tls: nothing is believed where nobody is trusted, and no redirect lea
   CHECK(plain.requests().empty());
   outbound::request r;
   r.url = server.url("/");
-  CHECK_THAT(outbound::transfer::run(r).trouble, Catch::Matchers::StartsWith("certificate verify failed: "));
+  CHECK_THAT(outbound::send_and_wait(r).trouble, Catch::Matchers::StartsWith("certificate verify failed: "));
 }
 
 TEST_CASE("redirects: what is meant for one server only does not go to another") {
@@ -134,7 +134,7 @@ TEST_CASE("redirects: what is meant for one server only does not go to another")
   r.url = first.url("/");
   r.headers = {"X-Id: 1"};
   r.secret_headers = {"Authorization: Bearer secret"};
-  CHECK(outbound::transfer::run(r).status == 204);
+  CHECK(outbound::send_and_wait(r).status == 204);
   CHECK(first.requests().at(0).count("Authorization") == 1);
   CHECK(other.requests().at(0).count("Authorization") == 0);
   CHECK(other.requests().at(0).count("X-Id") == 1);

@@ -9,8 +9,8 @@
 #include <mutex>
 #include <thread>
 
+#include "app/outbound/notifications.hpp"
 #include "app/outbound/otlp_exporter.hpp"
-#include "app/outbound/webhook.hpp"
 #include "tests/app/outbound/receiver.hpp"
 #include "tests/support/certificates.hpp"
 #include "tests/support/environment_variable.hpp"
@@ -244,7 +244,7 @@ TEST_CASE("trust: the system's CAs are read again too, and stay where their file
     outbound::request r;
     r.url = at.url("/");
     r.trusted = trust->present();
-    return outbound::transfer::run(r).trouble;
+    return outbound::send_and_wait(r).trouble;
   };
   CHECK(trouble(one).empty());
   write(system, after.certificate_pem());

@@ -1,5 +1,5 @@
 // The webhook against a server of our own on a socket of this machine.
-#include "app/outbound/webhook.hpp"
+#include "app/outbound/notifications.hpp"
 
 #include <atomic>
 #include <catch2/catch.hpp>
@@ -139,7 +139,7 @@ TEST_CASE("webhook: a header of more than 8 KiB is read, one without end is not"
   const auto [taken, requests] = answered({"HTTP/1.1 200 OK\r\n" + fill(40) + "Content-Length: 0\r\n\r\n"});
   CHECK(taken.is == verdict::delivered);
   CHECK(requests.size() == 1);
-  const auto lines = outbound::transfer::header_bytes_max / 1000 + 2;
+  const auto lines = outbound::header_bytes_max / 1000 + 2;
   CHECK(answered({"HTTP/1.1 200 OK\r\n" + fill(lines)}).first.reason == "the answer is too long");
 }
 
@@ -178,7 +178,7 @@ TEST_CASE("webhook: 307 and 308 are followed with the same method, body and head
   }
   const auto [report, requests] = answered({"HTTP/1.1 307 x\r\nLocation: /hook\r\nContent-Length: 0\r\n\r\n"});
   CHECK(report.reason == "it answered 307");
-  CHECK(requests.size() == outbound::transfer::redirects_max + 1);
+  CHECK(requests.size() == outbound::redirects_max + 1);
 }
 
 TEST_CASE("webhook: Retry-After is heeded, in seconds and as a date") {
