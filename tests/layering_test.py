@@ -240,7 +240,7 @@ class Canaries(unittest.TestCase):
             ("cluster/links/connection.cpp", "<boost/asio.hpp>"),
             ("app/outbound/trust.cpp", "<openssl/ssl.h>"),
             ("app/outbound/client.cpp", "<curl/curl.h>"),
-            ("app/cli/http_client.cpp", '"app/outbound/client.hpp"'),
+            ("app/cli/remote.cpp", '"app/outbound/client.hpp"'),
             ("base/telemetry/log.cpp", "<spdlog/async.h>"),
             ("app/cli/cli.cpp", "<CLI/CLI.hpp>"),
             ("config/settings.hpp", '"actors/settings.hpp"'),

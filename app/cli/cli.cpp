@@ -6,7 +6,6 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "app/cli/fault_options.hpp"
 #include "app/cli/remote.hpp"
 #include "app/cli/trace.hpp"
 #include "behaviors/core/json.hpp"
@@ -35,9 +34,43 @@ constexpr auto examples = R"(Examples:
 
 `crema COMMAND --help` shows a command's options. Exit codes: 0 done, 1 failed, 2 usage or settings.)";
 
-struct usage_error : std::runtime_error {
-  using std::runtime_error::runtime_error;
+// A copy of all data takes as long as it takes; stopping a context waits for what is in flight there.
+constexpr std::chrono::seconds backup_limit{4 * 3600}, switch_limit{120};
+
+int switch_context(const remote& node, const std::string& name, bool running) {
+  return node.change(node.request("POST", "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
+                     name + (running ? " runs." : " is stopped. Its durable messages wait; start it with: crema context start " + name));
+}
+
+struct cluster_change {
+  std::string name, help, done;
 };
+
+int change_node(const remote& node, const std::string& name, const cluster_change& what) {
+  const auto target = "/actuator/cluster/" + encoded(name);
+  return node.change(what.name == "remove" ? node.request("DELETE", target) : node.request("POST", target + "/" + what.name, "{}"),
+                     name + what.done);
+}
+
+int resolve_dead_letter(const remote& node, std::uint64_t id, bool replay) {
+  const auto target = "/actuator/deadletters/" + std::to_string(id), letter = "Dead letter " + std::to_string(id);
+  if (replay) return node.change(node.request("POST", target + "/replay", "{}"), letter + " was sent again.");
+  return node.change(node.request("DELETE", target), letter + " is dropped.");
+}
+
+int clear_faults(const remote& node, std::optional<std::uint64_t> id) {
+  if (!id) return node.change(node.request("DELETE", "/actuator/faults"), "No faults are left.");
+  return node.change(node.request("DELETE", "/actuator/faults/" + std::to_string(*id)), "Fault " + std::to_string(*id) + " is removed.");
+}
+
+// `directory` is on the node's machine; a relative one is taken from here.
+int backup(const remote& node, const std::string& directory, bool incremental) {
+  const auto absolute = std::filesystem::absolute(directory).lexically_normal().string();
+  nlohmann::json wanted{{"directory", absolute}};
+  if (incremental) wanted["incremental"] = true;
+  return node.change(node.request("POST", "/actuator/backup", dump_json(wanted), backup_limit),
+                     "The backup is in " + absolute + ". Restore it with: crema restore " + absolute + " --data NEW_DIRECTORY");
+}
 
 // What the options of all commands are parsed into.
 struct arguments {
@@ -89,6 +122,11 @@ class command_line {
       out_ << "crema " CREMA_VERSION "\n";
       return ok;
     });
+    for (auto* const command : remote_commands_) {  // behind their own options
+      command->add_option("--url", args_.url, "The node to speak to")->envname("CREMA_URL")->capture_default_str();
+      command->add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
+      command->add_flag("--json", args_.json, "Print JSON, for programs");
+    }
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
   }
 
@@ -105,16 +143,13 @@ class command_line {
       return chosen_();
     } catch (const usage_error& e) { return complain(e.what()); } catch (const config::config_error& e) {
       return complain(e.what());
-    } catch (const unreachable& e) {
-      err_ << "crema: " << e.what() << '\n';
-      return failed;
-    }
+    } catch (const command_failed& e) { return complain(e.what(), failed); }
   }
 
  private:
-  int complain(const std::string& why) {
+  int complain(const std::string& why, exit_code code = usage) {
     err_ << "crema: " << why << '\n';
-    return usage;
+    return code;
   }
 
   std::optional<std::string> unknown_command(int argc, const char* const* argv) const {
@@ -158,19 +193,19 @@ class command_line {
     return std::nullopt;
   }
 
-  template <class Do>
-  CLI::App& add_command(CLI::App& to, const char* name, const char* help, Do what) {
+  CLI::App& add_command(CLI::App& to, const char* name, const char* help, const std::function<int()>& what) {
     auto& sub = *to.add_subcommand(name, help);
     // Not callback(): with that, CLI11 takes the environment's values for all other commands, too, and these come after the flags.
     sub.parse_complete_callback([this, what] { chosen_ = what; });
     return sub;
   }
 
-  static CLI::App& add_group(CLI::App& to, const char* name, const char* help) {
-    auto& group = *to.add_subcommand(name, help);
-    group.require_subcommand(1);
-    return group;
+  // One that speaks to a running node.
+  CLI::App& add_remote(CLI::App& to, const char* name, const char* help, const std::function<int()>& what) {
+    return *remote_commands_.emplace_back(&add_command(to, name, help, what));
   }
+
+  CLI::App& add_group(const char* name, const char* help) { return *app_.add_subcommand(name, help)->require_subcommand(1); }
 
   void take_settings(CLI::App& to) {
     to.add_option("--config", args_.config_file, "A settings file (JSON, comments allowed)")->envname("CREMA_CONFIG");
@@ -189,12 +224,6 @@ class command_line {
     to.add_flag_callback(
           "--all", [this] { args_.system.clear(); }, "Every system, each below a prefix of its name")
         ->excludes("SYSTEM");
-  }
-
-  void take_node(CLI::App& to) {
-    to.add_option("--url", args_.url, "The node to speak to")->envname("CREMA_URL")->capture_default_str();
-    to.add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
-    to.add_flag("--json", args_.json, "Print JSON, for programs");
   }
 
   void add_serve() {
@@ -220,64 +249,60 @@ class command_line {
   }
 
   void add_context() {
-    auto& group = add_group(app_, "context", "List, stop and start the contexts of a running node");
-    take_node(add_command(group, "list", "Their states", [this] { return list_contexts(node(), screen_of()); }));
+    auto& group = add_group("context", "List, stop and start the contexts of a running node");
+    add_remote(group, "list", "Their states", [this] {
+      return node().list("/actuator/contexts", "contexts", {"name", "state", "awake", "outbox"}, "This node has no contexts.");
+    });
     for (const bool running : {false, true}) {
-      auto& c = add_command(group, running ? "start" : "stop", running ? "Take messages again" : "Take no messages; durable ones wait",
-                            [this, running] { return switch_context(node(), screen_of(), args_.context, running); });
+      auto& c = add_remote(group, running ? "start" : "stop", running ? "Take messages again" : "Take no messages; durable ones wait",
+                           [this, running] { return switch_context(node(), args_.context, running); });
       c.add_option("NAME", args_.context, "The context")->required();
-      take_node(c);
     }
     group.footer("Examples:\n  crema context list\n  crema context stop drink\n  crema context start drink");
   }
 
   void add_health() {
-    auto& c = add_command(app_, "health", "Whether a running node is ready, and what is wrong; for probes, too",
-                          [this] { return show_health(node(), screen_of(), args_.live); });
+    auto& c = add_remote(app_, "health", "Whether a running node is ready, and what is wrong; for probes, too",
+                         [this] { return show_health(node(), args_.live); });
     c.add_flag("--live", args_.live, "Only whether it is alive: one that is not has to be restarted");
-    take_node(c);
     c.footer(
         "Exit code 0: it is. 1: it is not, or does not answer.\nExamples:\n  crema health\n  crema health --live --url "
         "http://127.0.0.1:8081");
   }
 
   void add_supervisors() {
-    auto& c = add_command(app_, "supervisors", "Show a running node's supervision tree: who runs, who failed, who was restarted",
-                          [this] { return show_supervisors(node(), screen_of(), args_.all); });
+    auto& c = add_remote(app_, "supervisors", "Show a running node's supervision tree: who runs, who failed, who was restarted",
+                         [this] { return show_supervisors(node(), args_.all); });
     c.add_flag("--all", args_.all, "Also each of many children that have nothing to tell");
-    take_node(c);
     c.footer("Examples:\n  crema supervisors\n  crema supervisors --all --json");
   }
 
   void add_cluster() {
-    auto& group = add_group(app_, "cluster", "Look at the nodes that serve a system together, and change what they do");
-    auto& s = add_command(group, "status", "Who leads, who follows, and what is wrong",
-                          [this] { return args_.watch ? watch_cluster(node(), screen_of()) : show_cluster(node(), screen_of()); });
+    auto& group = add_group("cluster", "Look at the nodes that serve a system together, and change what they do");
+    auto& s = add_remote(group, "status", "Who leads, who follows, and what is wrong",
+                         [this] { return args_.watch ? watch_cluster(node(), err_) : show_cluster(node()); });
     s.add_flag("--watch", args_.watch, "Show it anew each second");
-    take_node(s);
-    const std::pair<const char*, const char*> changes[] = {
-        {"drain", "Let a node lead no more, and be sent no requests, before it is stopped"},
-        {"add", "Let a drained node do its part again; a new node only has to be started"},
-        {"lead", "Hand the lead to a node"},
-        {"remove", "Take a node that is gone for good out of the cluster"}};
-    for (const auto& [what, purpose] : changes) {
-      auto& c = add_command(group, what, purpose,
-                            [this, change = std::string(what)] { return change_node(node(), screen_of(), args_.node_name, change); });
+    const cluster_change changes[] = {
+        {"drain", "Let a node lead no more, and be sent no requests, before it is stopped",
+         " leads no more, and is not ready for requests: it can be stopped."},
+        {"add", "Let a drained node do its part again; a new node only has to be started", " does its part again."},
+        {"lead", "Hand the lead to a node", " leads."},
+        {"remove", "Take a node that is gone for good out of the cluster", " is out of the cluster."}};
+    for (const auto& what : changes) {
+      auto& c =
+          add_remote(group, what.name.c_str(), what.help.c_str(), [this, what] { return change_node(node(), args_.node_name, what); });
       c.add_option("NODE", args_.node_name, "Its name")->required();
-      take_node(c);
     }
-    auto& o = add_command(group, "recover", "Make a node a cluster of one, where a majority of the nodes is lost for good", [this] {
-      return does_.recover({settings(), args_.yes});
-    });
+    auto& o = add_command(group, "recover", "Make a node a cluster of one, where a majority of the nodes is lost for good",
+                          [this] { return does_.recover(settings(), args_.yes); });
     o.add_flag("--yes", args_.yes, "Do it, and do not only say what it means");
     take_settings(o);
     group.footer("Examples:\n  crema cluster status --watch\n  crema cluster drain n2");
   }
 
   void add_certs() {
-    auto& c = add_command(app_, "certs", "Make certificates, for trying out, without an authority of your own", [this] {
-      return does_.make_certificates({args_.directory, args_.names});
-    });
+    auto& c = add_command(app_, "certs", "Make certificates, for trying out, without an authority of your own",
+                          [this] { return does_.make_certificates(args_.directory, args_.names); });
     c.add_option("DIR", args_.directory, "Where they are written; an authority that is there signs them, or else a new one")->required();
     c.add_option("NAME", args_.names, "Hosts, addresses, or nodes of a cluster")->required()->check([](const std::string& name) {
       return config::is_host(name) ? std::string() : name + " is neither a host's name nor an address";
@@ -288,7 +313,7 @@ class command_line {
         "  curl --cacert certificates/authority.pem https://localhost:8080/");
   }
 
-  // What a token or a key says of whoever has it.
+  // What a token or a key says of its owner.
   void take_identity(CLI::App& c) {
     c.add_option("--role", args_.roles, "What he is: customer, barista, manager, operator …")->required()->allow_extra_args(false);
     c.add_option("--claim", args_.claims, "What is his own, as the fields are called")
@@ -333,9 +358,9 @@ class command_line {
   }
 
   void add_audit() {
-    auto& group = add_group(app_, "audit", "Look after the log of who managed the node, and who was refused");
+    auto& group = add_group("audit", "Look after the log of who managed the node, and who was refused");
     auto& c = add_command(group, "verify", "Whether somebody has changed it", [this] {
-      return does_.verify_audit({std::filesystem::path(settings().get_text("data.directory")) / "logs" / "audit.log", args_.noted});
+      return does_.verify_audit(std::filesystem::path(settings().get_text("data.directory")) / "logs" / "audit.log", args_.noted);
     });
     c.add_option("--noted", args_.noted, "A digest that an earlier call has printed: then nothing up to there has been exchanged");
     take_settings(c);
@@ -343,52 +368,46 @@ class command_line {
   }
 
   void add_waiting() {
-    auto& h = add_command(app_, "holds", "List the pending steps of a running node: whose, for whom, why, and since when",
-                          [this] { return show_holds(node(), screen_of(), args_.context); });
+    auto& h = add_remote(app_, "holds", "List the pending steps of a running node: whose, for whom, why, and since when",
+                         [this] { return show_holds(node(), args_.context); });
     h.add_option("--context", args_.context, "Only steps of this context");
-    take_node(h);
     h.footer(
         "A step that was taken for another aggregate's request is pending until that one confirms it, or it is undone.\n"
         "What is wrong comes first, then what is oldest.\nExamples:\n  crema holds\n  crema holds --context payment");
-    auto& o = add_command(app_, "outbox", "List the durable messages of a running node that wait: from, to, why, and since when",
-                          [this] { return show_outbox(node(), screen_of(), args_.context); });
+    auto& o = add_remote(app_, "outbox", "List the durable messages of a running node that wait: from, to, why, and since when",
+                         [this] { return show_outbox(node(), args_.context); });
     o.add_option("--context", args_.context, "Only messages to this context");
-    take_node(o);
     o.footer(
         "What is wrong comes first, then what is oldest.\nExamples:\n  crema outbox\n  crema outbox --context drink --json | jq "
         ".messages[0]");
   }
 
   void add_books() {
-    auto& c = add_command(app_, "books", "Show what must agree in a running node, order by order, and whether it does",
-                          [this] { return show_books(node(), screen_of()); });
-    take_node(c);
+    auto& c = add_remote(app_, "books", "Show what must agree in a running node, order by order, and whether it does",
+                         [this] { return show_books(node()); });
     c.footer(
         "A book is pending while something may be under way, and broken when its sides differ for longer than books.pendingSeconds.\n"
         "Exit code 1: a book is broken.\nExamples:\n  crema books\n  crema books --json | jq .status");
   }
 
   void add_events() {
-    auto& c = add_command(app_, "events", "Print the event stream of a running node",
-                          [this] { return print_events(node(), screen_of(), args_.events); });
+    auto& c = add_remote(app_, "events", "Print the event stream of a running node", [this] { return print_events(node(), args_.events); });
     c.add_option("--from", args_.events.from, "The first offset, alone or behind its history: 0123456789abcdef-17");
     c.add_flag("--follow", args_.events.follow, "Go on as events happen");
     c.add_option("--type", args_.events.type, "Only events of this type, say PaymentApproved");
     c.add_option("--context", args_.events.context, "Only events of this context");
     c.add_option("--id", args_.events.id, "Only events of the aggregate of this number");
-    take_node(c);
     c.footer(
         "Examples:\n  crema events --follow\n  crema events --type CancelFailed --json | jq .\n  crema events --context order --id 11");
   }
 
   void add_trace() {
-    auto& c = add_command(app_, "trace", "Print what led to what for one aggregate of a running node, however old it is",
-                          [this] { return show_trace(node(), screen_of(), terminal_of_stdout(), args_.aggregate, args_.mermaid); });
+    auto& c = add_remote(app_, "trace", "Print what led to what for one aggregate of a running node, however old it is",
+                         [this] { return show_trace(node(), terminal_of_stdout(), args_.aggregate, args_.mermaid); });
     c.add_option("AGGREGATE", args_.aggregate, "Its context and number; with its system before them where several are served")
         ->required()
         ->type_name("CONTEXT/NUMBER");
     c.add_flag("--mermaid", args_.mermaid, "A sequence diagram, as Mermaid text");
-    take_node(c);
     c.footer(
         "Examples:\n  crema trace order/11\n  crema trace hotel/pay/3                           of a node that serves every system\n"
         "  crema trace order/11 --mermaid > order-11.mmd\n  crema trace order/11 --json | jq .steps[0]");
@@ -413,11 +432,10 @@ class command_line {
   }
 
   void add_backup() {
-    auto& b = add_command(app_, "backup", "Copy a running node's data, hot and consistent",
-                          [this] { return backup(node(), screen_of(), args_.directory, args_.incremental); });
+    auto& b = add_remote(app_, "backup", "Copy a running node's data, hot and consistent",
+                         [this] { return backup(node(), args_.directory, args_.incremental); });
     b.add_option("DIR", args_.directory, "A directory on the node's machine: new or empty, or that of an earlier backup")->required();
     b.add_flag("--incremental", args_.incremental, "Bring the backup that is in DIR up to date: only what came since is read and written");
-    take_node(b);
     b.footer(
         "An incremental backup needs what was written since the one before: data.logKeptBytes says how much of that the node keeps.\n"
         "Whatever ends it, the backup is whole, as of an earlier moment or a later one.\n"
@@ -448,20 +466,23 @@ class command_line {
   }
 
   void add_dead_letters() {
-    auto& group = add_group(app_, "deadletters", "List, replay and drop the messages that nobody could handle");
-    take_node(add_command(group, "list", "Them and why", [this] { return list_dead_letters(node(), screen_of()); }));
+    auto& group = add_group("deadletters", "List, replay and drop the messages that nobody could handle");
+    add_remote(group, "list", "Them and why", [this] {
+      return node().list("/actuator/deadletters", "deadLetters",
+                         {"id", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
+                         "There are no dead letters.");
+    });
     for (const bool replay : {true, false}) {
-      auto& c = add_command(group, replay ? "replay" : "drop", replay ? "Send one again" : "Give one up for good",
-                            [this, replay] { return resolve_dead_letter(node(), screen_of(), args_.dead_letter, replay); });
+      auto& c = add_remote(group, replay ? "replay" : "drop", replay ? "Send one again" : "Give one up for good",
+                           [this, replay] { return resolve_dead_letter(node(), args_.dead_letter, replay); });
       c.add_option("ID", args_.dead_letter, "Its number in the list")->required();
-      take_node(c);
     }
     group.footer("Examples:\n  crema deadletters list\n  crema deadletters replay 3");
   }
 
   void add_faults() {
-    auto& group = add_group(app_, "fault", "Break a running node on purpose, look at what struck, and heal it");
-    auto& a = add_command(group, "add", "Add a fault", [this] { return add_fault(node(), screen_of(), fields_of_fault()); });
+    auto& group = add_group("fault", "Break a running node on purpose, look at what struck, and heal it");
+    auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault); });
     auto& f = args_.fault;
     a.add_option("TARGET", f.target, "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', journal, node")
         ->required();
@@ -474,35 +495,29 @@ class command_line {
     a.add_option("--by", f.by, "jump: how far the wall clock is off: 1h, --by=-90s");
     a.add_option("--seed", f.seed, "The same seed strikes in the same places");
     a.add_option("--note", f.note, "For people who look at the list");
-    take_node(a);
     a.footer(
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
         "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
         "  crema fault add drink/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
         "  crema fault add node --kind kill");
-    take_node(add_command(group, "list", "Them, and how often each struck", [this] { return list_faults(node(), screen_of()); }));
-    auto& c = add_command(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), screen_of(), args_.fault_id); });
+    add_remote(group, "list", "Them, and how often each struck", [this] {
+      return node().list(
+          "/actuator/faults", "faults",
+          {"id", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed", "note"},
+          "There are no faults.");
+    });
+    auto& c = add_remote(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), args_.fault_id); });
     c.add_option("ID", args_.fault_id, "Its number in the list; left out: all");
-    take_node(c);
     group.footer(
         "The node must run with faults.enabled and http.managementToken; give the token with --token or CREMA_TOKEN.\n"
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
   }
 
-  nlohmann::json fields_of_fault() const {
-    try {
-      return fault_fields(args_.fault);
-    } catch (const std::invalid_argument& e) { throw usage_error(e.what()); }
-  }
-
   void add_config() {
-    auto& group = add_group(app_, "config", "Look at settings");
+    auto& group = add_group("config", "Look at settings");
     auto& c = add_command(group, "explain", "Print every setting: meaning, default, bounds, value and where it came from", [this] {
       const auto v = settings();
-      if (args_.json)
-        out_ << dump_json(config::explain_json(v), 2) << '\n';
-      else
-        out_ << config::explain_text(v);
+      out_ << (args_.json ? dump_json(config::explain_json(v), 2) + '\n' : config::explain_text(v));
       return ok;
     });
     take_system_or_all(c);
@@ -543,26 +558,21 @@ class command_line {
     return o;
   }
 
-  http_client node() const {
-    try {
-      return {args_.url, args_.token};
-    } catch (const std::invalid_argument& e) { throw usage_error(std::string("--url: ") + e.what()); }
-  }
-  screen screen_of() const { return {out_, err_, args_.json}; }
+  remote node() const { return {args_.url, args_.token, out_, args_.json}; }
 
   const actions& does_;
   std::ostream& out_;
   std::ostream& err_;
   CLI::App app_{"Crema: durable actors, and the ordering systems built on them", "crema"};
   arguments args_;
+  std::vector<CLI::App*> remote_commands_;
   std::function<int()> chosen_;
 };
 
 }  // namespace
 
 int run(int argc, const char* const* argv, const actions& does, std::ostream& out, std::ostream& err) {
-  command_line line(does, out, err);
-  return line.run(argc, argv);
+  return command_line(does, out, err).run(argc, argv);
 }
 
 }  // namespace crema::cli

@@ -44,11 +44,6 @@ struct restore_options {
   std::uint32_t shards = 0;         ///< in how many the data are to be; 0: as before
 };
 
-struct certificate_options {
-  std::filesystem::path directory;
-  std::vector<std::string> names;
-};
-
 struct token_options {
   std::filesystem::path directory;
   std::vector<std::string> roles;
@@ -65,28 +60,18 @@ struct key_options {
   std::int64_t days = 0;    ///< 0: it counts for ever
 };
 
-struct audit_options {
-  std::filesystem::path file;
-  std::string noted;  ///< a digest that an earlier call has printed; empty: none
-};
-
-struct recover_options {
-  config::values settings;  ///< data.directory is the node's
-  bool yes = false;         ///< else says what it would do
-};
-
 struct actions {
   std::vector<std::string> systems;  ///< their names; the first is the default
-  std::function<config::registry(const std::string& system)>
-      settings;                                    ///< every setting of a node that serves it; "": of one that serves all
+  /// Every setting of a node that serves it; "": of one that serves all.
+  std::function<config::registry(const std::string& system)> settings;
   std::function<int(const serve_options&)> serve;  ///< each returns the exit code
   std::function<int(const verify_options&)> verify;
   std::function<int(const restore_options&)> restore;
-  std::function<int(const certificate_options&)> make_certificates;
+  std::function<int(const std::filesystem::path& directory, const std::vector<std::string>& names)> make_certificates;
   std::function<int(const token_options&)> make_token;
   std::function<int(const key_options&)> make_key;
-  std::function<int(const audit_options&)> verify_audit;
-  std::function<int(const recover_options&)> recover;
+  std::function<int(const std::filesystem::path& file, const std::string& noted)> verify_audit;  ///< `noted`: an earlier digest, or empty
+  std::function<int(const config::values& settings, bool yes)> recover;                          ///< without `yes` it says what it would do
   std::string inherited_address;  ///< where a node listens, whatever http.listen says, as its parent opened the socket; empty: it did not
 };
 

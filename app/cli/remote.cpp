@@ -1,13 +1,15 @@
 #include "app/cli/remote.hpp"
 
 #include <algorithm>
-#include <filesystem>
+#include <charconv>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <utility>
 
 #include "app/cli/terminal.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema::cli {
 
@@ -15,52 +17,8 @@ namespace {
 
 using nlohmann::json;
 
-// A copy of all data takes as long as it takes; stopping a context waits for what is in flight there.
-constexpr std::chrono::seconds backup_limit{4 * 3600}, switch_limit{120};
+constexpr std::size_t body_bytes_max = 256U << 20U;  // of an answer that is kept whole
 constexpr std::size_t event_bytes_max = 4U << 20U;
-
-std::string text_of(const json& object, const char* key) {
-  const auto at = object.is_object() ? object.find(key) : object.end();
-  return at != object.end() && at->is_string() ? one_line(at->get<std::string>(), 400) : std::string();
-}
-
-int fail(const screen& s, const http_client& node, const answer& a) {
-  const auto problem = json_or_discarded(a.body);
-  auto why = text_of(problem, "detail");
-  if (why.empty()) why = text_of(problem, "title");
-  s.err << "crema: " << node.url() << " answered " << a.status << (why.empty() ? "" : ": " + why) << '\n';
-  if (a.status == 401) s.err << "Give an operator's token, or the node's http.managementToken, with --token or CREMA_TOKEN.\n";
-  return 1;
-}
-
-// The rows of an answer that is an array, or an object with the array in it.
-json rows_of(const json& document, const char* key) {
-  if (document.is_array()) return document;
-  if (document.is_object() && document.contains(key) && document[key].is_array()) return document[key];
-  return json::array();
-}
-
-int list(const http_client& node, const screen& s, const char* target, const char* key, const std::vector<std::string>& columns,
-         std::string_view nothing) {
-  const auto document = fetch(node, s, target);
-  if (!document) return 1;
-  if (s.json)
-    s.out << dump_json(*document, 2) << '\n';
-  else
-    print_table(s.out, rows_of(*document, key), columns, nothing);
-  return 0;
-}
-
-// Sends a change and says on success what it did.
-int change(const http_client& node, const screen& s, const request& r, const std::string& done) {
-  const auto a = node.send(r);
-  if (a.status >= 300) return fail(s, node, a);
-  if (s.json)
-    s.out << (a.body.empty() ? "{}" : a.body) << '\n';
-  else
-    s.out << done << '\n';
-  return 0;
-}
 
 std::string events_target(const event_options& o) {
   std::string query;
@@ -85,7 +43,7 @@ std::string readable_time(const std::string& compact) {
 // Takes NDJSON in pieces, prints an event a line, and remembers how far it came in which history.
 class event_printer {
  public:
-  explicit event_printer(const screen& s) : screen_(s) {}
+  explicit event_printer(const remote& node) : node_(node) {}
 
   void take(std::string_view piece) {
     pending_ += piece;
@@ -96,7 +54,7 @@ class event_printer {
     }
     pending_.erase(0, begin);
     if (pending_.size() > event_bytes_max) throw unreachable("The node sent an event that is too long");
-    screen_.out.flush();
+    node_.out.flush();
   }
 
   void header(std::string_view name, std::string_view value) {
@@ -113,75 +71,140 @@ class event_printer {
     auto event = json_or_discarded(text);
     if (!event.is_object()) return;  // a blank line is a sign of life
     if (const auto at = event.find("offset"); at != event.end() && at->is_number_unsigned()) next_ = at->get<std::uint64_t>() + 1;
-    if (screen_.json) {
-      screen_.out << text << '\n';
+    if (node_.prints_json) {
+      node_.out << text << '\n';
       return;
     }
     const auto offset = next_ == 0 ? std::string("?") : std::to_string(next_ - 1);
-    screen_.out << offset << "  " << readable_time(text_of(event, "timestamp")) << "  " << text_of(event, "context") << "  "
-                << text_of(event, "eventType");
+    node_.out << offset << "  " << readable_time(text_at(event, "timestamp", long_text)) << "  " << text_at(event, "context", long_text)
+              << "  " << text_at(event, "eventType", long_text);
     for (const auto* shown : {"offset", "timestamp", "context", "eventType", "traceId"}) event.erase(shown);
     for (const auto& [name, value] : event.items())
-      screen_.out << "  " << one_line(name) << '=' << one_line(value.is_string() ? value.get<std::string>() : dump_json(value), 200);
-    screen_.out << '\n';
+      node_.out << "  " << one_line(name) << '=' << one_line(value.is_string() ? value.get<std::string>() : dump_json(value), 200);
+    node_.out << '\n';
   }
 
-  const screen& screen_;
+  const remote& node_;
   std::string pending_, history_;
   std::uint64_t next_ = 0;
 };
 
+std::optional<std::int64_t> whole_number(std::string_view text) {
+  std::int64_t n = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
+}
+
+// "500ms", "30s", "2m", "1h", "-90s"
+std::int64_t duration_ms(const char* option, std::string_view text) {
+  constexpr std::pair<std::string_view, std::int64_t> units[] = {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}};
+  constexpr std::int64_t number_max = 1'000'000'000;
+  for (const auto& [unit, ms] : units) {
+    if (!text.ends_with(unit)) continue;
+    const auto n = whole_number(text.substr(0, text.size() - unit.size()));
+    if (n && *n >= -number_max && *n <= number_max) return *n * ms;
+  }
+  throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");
+}
+
+// "400-620" or "400"
+std::pair<std::int64_t, std::int64_t> range_ms(std::string_view text) {
+  const auto dash = text.find('-');
+  const auto low = whole_number(text.substr(0, dash));
+  const auto high = dash == std::string_view::npos ? low : whole_number(text.substr(dash + 1));
+  if (!low || !high) throw usage_error("--delay " + std::string(text) + ": must be milliseconds, such as 400-620 or 500");
+  return {*low, *high};
+}
+
+json fault_fields(const fault_options& o) {
+  json fields{{"target", o.target}, {"kind", o.kind}};
+  if (o.rate) fields["rate"] = *o.rate;
+  if (o.count) fields["count"] = *o.count;
+  if (o.seed) fields["seed"] = *o.seed;
+  if (!o.lasts.empty()) fields["durationMs"] = duration_ms("--for", o.lasts);
+  if (!o.by.empty()) fields["byMs"] = duration_ms("--by", o.by);
+  if (!o.delay.empty()) std::tie(fields["delayMinMs"], fields["delayMaxMs"]) = range_ms(o.delay);
+  if (!o.note.empty()) fields["note"] = o.note;
+  return fields;
+}
+
 }  // namespace
 
-std::optional<json> fetch(const http_client& node, const screen& s, const std::string& target) {
-  const auto a = node.send({.target = target});
-  if (a.status != 200) {
-    (void)fail(s, node, a);
-    return std::nullopt;
-  }
+remote::remote(std::string url, std::string token, std::ostream& to, bool as_json) try
+    : out(to), prints_json(as_json), url_(std::move(url)), token_(std::move(token)) {
+  while (url_.ends_with('/')) url_.pop_back();
+  outbound::check_url(url_, url_);
+  if (url_.starts_with("https://")) trusted_ = std::make_shared<outbound::trust>("SSL_CERT_FILE", "");
+} catch (const std::invalid_argument& e) { throw usage_error(std::string("--url: ") + e.what()); }
+
+outbound::request remote::request(const char* method, const std::string& target, std::string body, std::chrono::seconds time_limit) const {
+  outbound::request r{.method = method, .url = url_ + target, .headers = {"Accept: application/json"}, .body = std::move(body)};
+  if (!token_.empty()) r.secret_headers = {"Authorization: Bearer " + token_};
+  r.trusted = trusted_;
+  r.time_limit = time_limit;
+  r.body_bytes_max = std::numeric_limits<std::size_t>::max();
+  r.past_proxies = outbound::is_loopback(url_);  // no proxy reaches this machine's own node
+  return r;
+}
+
+outbound::answer remote::send(outbound::request r, const std::function<void(std::string_view)>& on_piece) const {
+  std::string body;
+  auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
+    if (status < 300 && on_piece) return on_piece(piece);
+    if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The answer of " + url_ + " is too long");
+    body += piece.substr(0, body_bytes_max - body.size());
+  });
+  if (!a.connected && a.status == 0) throw unreachable("No crema answers at " + url_ + " (" + a.trouble + "). Start one with: crema serve");
+  if (!a.trouble.empty()) throw unreachable("The connection to " + url_ + " ended before the answer did (" + a.trouble + ")");
+  a.body = std::move(body);
+  return a;
+}
+
+void remote::fail(const outbound::answer& a) const {
+  const auto problem = json_or_discarded(a.body);
+  auto why = text_at(problem, "detail", long_text);
+  if (why.empty()) why = text_at(problem, "title", long_text);
+  const auto* hint = a.status == 401 ? "\nGive an operator's token, or the node's http.managementToken, with --token or CREMA_TOKEN." : "";
+  throw command_failed(url_ + " answered " + std::to_string(a.status) + (why.empty() ? "" : ": " + why) + hint);
+}
+
+json remote::fetch(const std::string& target) const {
+  const auto a = send(request("GET", target));
+  if (a.status != 200) fail(a);
   auto document = json_or_discarded(a.body);
-  if (!document.is_discarded()) return std::optional(std::move(document));
-  s.err << "crema: " << node.url() << " answered something else than JSON; is it a crema?\n";
-  return std::nullopt;
+  if (document.is_discarded()) throw command_failed(url_ + " answered something else than JSON; is it a crema?");
+  return document;
 }
 
-int show_health(const http_client& node, const screen& s, bool live) {
-  const auto a = node.send({.target = live ? "/actuator/health/liveness" : "/actuator/health"});
-  const auto document = json_or_discarded(a.body);
-  const auto state = text_of(document, "status");
-  if (state.empty()) return fail(s, node, a);
-  if (s.json) {
-    s.out << dump_json(document, 2) << '\n';
-  } else {
-    s.out << state << '\n';
-    if (const auto components = document.find("components"); components != document.end())
-      for (const auto& [name, c] : components->items())
-        if (text_of(c, "status") == "DOWN") s.out << "  " << one_line(name) << ": " << one_line(dump_json(c), 400) << '\n';
-  }
-  return a.status == 200 ? 0 : 1;
+int remote::print(const json& document, const std::function<void(const json&)>& for_people) const {
+  if (prints_json)
+    out << dump_json(document, 2) << '\n';
+  else
+    for_people(document);
+  return 0;
 }
 
-int list_contexts(const http_client& node, const screen& s) {
-  return list(node, s, "/actuator/contexts", "contexts", {"name", "state", "awake", "outbox"}, "This node has no contexts.");
+int remote::list(const std::string& target, const char* key, const std::vector<std::string>& columns, std::string_view nothing) const {
+  return print(fetch(target), [&](const json& all) { print_table(out, all.is_array() ? all : array_at(all, key), columns, nothing); });
 }
 
-int switch_context(const http_client& node, const screen& s, const std::string& name, bool running) {
-  const request r{.method = "POST",
-                  .target = "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"),
-                  .body = "{}",
-                  .time_limit = switch_limit};
-  return change(node, s, r,
-                name + (running ? " runs." : " is stopped. Its durable messages wait; start it with: crema context start " + name));
+int remote::change(outbound::request r, const std::string& done) const {
+  const auto a = send(std::move(r));
+  if (a.status >= 300) fail(a);
+  const auto as_json = a.body.empty() ? "{}" : a.body;
+  out << (prints_json ? as_json : done) << '\n';
+  return 0;
 }
 
-int print_events(const http_client& node, const screen& s, const event_options& o) {
-  event_printer printer(s);
-  const request r{.target = events_target(o), .accept = "application/x-ndjson", .time_limit = std::chrono::seconds(0)};
+std::string encoded(std::string_view s) { return percent_encoded(s, is_unreserved); }
+
+int print_events(const remote& node, const event_options& o) {
+  event_printer printer(node);
+  auto r = node.request("GET", events_target(o), {}, std::chrono::seconds(0));
+  r.headers = {"Accept: application/x-ndjson"};
+  r.on_header = [&](std::string_view name, std::string_view value) { printer.header(name, value); };
   try {
-    const auto a = node.stream(
-        r, [&](std::string_view piece) { printer.take(piece); },
-        [&](std::string_view name, std::string_view value) { printer.header(name, value); });
-    if (a.status != 200) return fail(s, node, a);
+    if (const auto a = node.send(std::move(r), [&](std::string_view piece) { printer.take(piece); }); a.status != 200) node.fail(a);
     printer.take("\n");
   } catch (const unreachable& e) {
     if (printer.next().empty()) throw;
@@ -190,60 +213,15 @@ int print_events(const http_client& node, const screen& s, const event_options& 
   return 0;
 }
 
-int list_dead_letters(const http_client& node, const screen& s) {
-  return list(node, s, "/actuator/deadletters", "deadLetters",
-              {"id", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
-              "There are no dead letters.");
-}
-
-int change_node(const http_client& node, const screen& s, const std::string& name, const std::string& what) {
-  const auto target = "/actuator/cluster/" + encoded(name);
-  if (what == "remove") return change(node, s, {.method = "DELETE", .target = target}, name + " is out of the cluster.");
-  const auto* done = what == "drain" ? " leads no more, and is not ready for requests: it can be stopped."
-                     : what == "add" ? " does its part again."
-                                     : " leads.";
-  return change(node, s, {.method = "POST", .target = target + "/" + what, .body = "{}"}, name + done);
-}
-
-int resolve_dead_letter(const http_client& node, const screen& s, std::uint64_t id, bool replay) {
-  const auto number = std::to_string(id);
-  const auto target = "/actuator/deadletters/" + number;
-  if (replay)
-    return change(node, s, {.method = "POST", .target = target + "/replay", .body = "{}"}, "Dead letter " + number + " was sent again.");
-  return change(node, s, {.method = "DELETE", .target = target}, "Dead letter " + number + " is dropped.");
-}
-
-int list_faults(const http_client& node, const screen& s) {
-  return list(node, s, "/actuator/faults", "faults",
-              {"id", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed", "note"},
-              "There are no faults.");
-}
-
-int add_fault(const http_client& node, const screen& s, const json& fields) {
-  const auto a = node.send({.method = "POST", .target = "/actuator/faults", .body = dump_json(fields)});
-  if (a.status >= 300) return fail(s, node, a);
+int add_fault(const remote& node, const fault_options& o) {
+  const auto a = node.send(node.request("POST", "/actuator/faults", dump_json(fault_fields(o))));
+  if (a.status >= 300) node.fail(a);
   const auto added = json_or_discarded(a.body);
-  const auto id = added.is_object() && added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
-  if (s.json)
-    s.out << a.body << '\n';
-  else
-    s.out << "Fault " << id << " is on: " << one_line(fields.at("kind").get<std::string>()) << " at "
-          << one_line(fields.at("target").get<std::string>()) << ". Remove it with: crema fault clear " << id << '\n';
+  const auto id = added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
+  const auto done =
+      "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: crema fault clear " + id;
+  node.out << (node.prints_json ? a.body : done) << '\n';
   return 0;
-}
-
-int clear_faults(const http_client& node, const screen& s, std::optional<std::uint64_t> id) {
-  const auto target = "/actuator/faults" + (id ? "/" + std::to_string(*id) : std::string());
-  return change(node, s, {.method = "DELETE", .target = target},
-                id ? "Fault " + std::to_string(*id) + " is removed." : "No faults are left.");
-}
-
-int backup(const http_client& node, const screen& s, const std::string& directory, bool incremental) {
-  const auto absolute = std::filesystem::absolute(directory).lexically_normal().string();
-  json wanted{{"directory", absolute}};
-  if (incremental) wanted["incremental"] = true;
-  const request r{.method = "POST", .target = "/actuator/backup", .body = dump_json(wanted), .time_limit = backup_limit};
-  return change(node, s, r, "The backup is in " + absolute + ". Restore it with: crema restore " + absolute + " --data NEW_DIRECTORY");
 }
 
 }  // namespace crema::cli

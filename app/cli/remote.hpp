@@ -1,22 +1,65 @@
-// The commands that speak to a running node over its HTTP interface: what they ask, and how they print the answers.
-// Each returns the process's exit code and prints a failure to `err` as one line. They throw unreachable.
+// A running node as the commands speak to it: by HTTP, one request at a time, waited for. And the commands that have more to do than to
+// send one request and print a table or a sentence. Each returns the process's exit code.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <iosfwd>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <stdexcept>
 #include <string>
+#include <vector>
 
-#include "app/cli/http_client.hpp"
+#include "app/outbound/client.hpp"
 
 namespace crema::cli {
 
-struct screen {
-  std::ostream& out;
-  std::ostream& err;
-  bool json = false;  ///< print what the node answered, for programs
+/// Each ends a command, and what() tells the operator why. Exit code 2.
+struct usage_error : std::runtime_error {
+  using std::runtime_error::runtime_error;
 };
+/// Exit code 1.
+struct command_failed : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+/// Nobody answers there, or not in time.
+struct unreachable : command_failed {
+  using command_failed::command_failed;
+};
+
+/// What sends a request throws command_failed.
+class remote {
+ public:
+  /// `url`: "http://host:port" or https://, also with a path that everything is below. Throws usage_error for another.
+  remote(std::string url, std::string token, std::ostream& to, bool as_json);
+
+  /// `target`: "/actuator/contexts", already encoded. `time_limit`: for the whole exchange; 0: none once the connection stands.
+  outbound::request request(const char* method, const std::string& target, std::string body = {},
+                            std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
+  /// `on_piece` takes the body of a success piece by piece, as it comes; what it throws passes through.
+  outbound::answer send(outbound::request r, const std::function<void(std::string_view)>& on_piece = nullptr) const;
+  [[noreturn]] void fail(const outbound::answer& a) const;
+  nlohmann::json fetch(const std::string& target) const;
+
+  /// Prints a document: as it is for programs, else by `for_people`.
+  int print(const nlohmann::json& document, const std::function<void(const nlohmann::json&)>& for_people) const;
+  /// Prints the array at `target`, or the one at its `key`, as print_table does.
+  int list(const std::string& target, const char* key, const std::vector<std::string>& columns, std::string_view nothing) const;
+  /// Sends a change and says on success what it did.
+  int change(outbound::request r, const std::string& done) const;
+
+  std::ostream& out;
+  const bool prints_json;
+
+ private:
+  std::string url_, token_;
+  std::shared_ptr<const outbound::trust> trusted_;
+};
+
+/// A part of a path or a query, percent-encoded.
+std::string encoded(std::string_view s);
 
 struct event_options {
   std::string from;  ///< an offset, alone or behind its history; empty: the first
@@ -24,35 +67,33 @@ struct event_options {
   std::string type, context;
   std::optional<std::uint64_t> id;
 };
+int print_events(const remote& node, const event_options& o);
 
-/// The JSON document at `target`; nothing where that failed, which is then printed.
-std::optional<nlohmann::json> fetch(const http_client& node, const screen& s, const std::string& target);
+struct fault_options {
+  std::string target, kind;
+  std::optional<double> rate;
+  std::optional<std::uint64_t> count, seed;
+  std::string lasts;  ///< "30s"
+  std::string delay;  ///< "400-620", in ms
+  std::string by;     ///< "1h", "-90s"
+  std::string note;
+};
+/// Throws usage_error for a time that cannot be read. The node checks what fits together.
+int add_fault(const remote& node, const fault_options& o);
 
-int list_contexts(const http_client& node, const screen& s);
-int switch_context(const http_client& node, const screen& s, const std::string& name, bool running);
-/// The supervision tree; with `all` also each of many children that have nothing to tell.
+// ---- reports.cpp
 /// 0: it is ready; `live`: only whether it is alive.
-int show_health(const http_client& node, const screen& s, bool live);
-int show_supervisors(const http_client& node, const screen& s, bool all);
+int show_health(const remote& node, bool live);
+/// The supervision tree; with `all` also each of many children that have nothing to tell.
+int show_supervisors(const remote& node, bool all);
 /// What is open, of one context or ("") of all: pending steps, and durable messages that nobody has consumed.
-int show_holds(const http_client& node, const screen& s, const std::string& context);
-int show_outbox(const http_client& node, const screen& s, const std::string& context);
+int show_holds(const remote& node, const std::string& context);
+int show_outbox(const remote& node, const std::string& context);
 /// What must agree. 1: a book is broken.
-int show_books(const http_client& node, const screen& s);
+int show_books(const remote& node);
 /// The nodes that serve the system together, with their roles and links.
-int show_cluster(const http_client& node, const screen& s);
+int show_cluster(const remote& node);
 /// Anew each second, until somebody ends it.
-int watch_cluster(const http_client& node, const screen& s);
-/// `what`: "remove", "drain", "add" or "lead".
-int change_node(const http_client& node, const screen& s, const std::string& name, const std::string& what);
-int list_faults(const http_client& node, const screen& s);
-int add_fault(const http_client& node, const screen& s, const nlohmann::json& fields);
-/// One, or all of them.
-int clear_faults(const http_client& node, const screen& s, std::optional<std::uint64_t> id);
-int print_events(const http_client& node, const screen& s, const event_options& o);
-int list_dead_letters(const http_client& node, const screen& s);
-int resolve_dead_letter(const http_client& node, const screen& s, std::uint64_t id, bool replay);
-/// `directory` is on the node's machine; a relative one is taken from here.
-int backup(const http_client& node, const screen& s, const std::string& directory, bool incremental);
+int watch_cluster(const remote& node, std::ostream& err);
 
 }  // namespace crema::cli

@@ -16,8 +16,6 @@ namespace crema::cli {
 
 namespace {
 
-constexpr std::size_t columns_min = 60, columns_max = 200;
-
 // As the C library reads them: the first that is set counts.
 bool locale_is_utf8() {
   for (const auto* name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
@@ -29,6 +27,22 @@ bool locale_is_utf8() {
   return false;
 }
 
+std::string cell(const nlohmann::json& row, const std::string& column) {
+  const auto at = row.find(column);
+  if (at == row.end() || at->is_null()) return "";
+  return one_line(at->is_string() ? at->get<std::string>() : dump_json(*at));
+}
+
+std::vector<std::string> columns_of(const nlohmann::json& rows, const std::vector<std::string>& first) {
+  std::vector<std::string> found;
+  for (const auto& row : rows)
+    for (const auto& [key, value] : row.items())
+      if (std::find(found.begin(), found.end(), key) == found.end()) found.push_back(key);
+  const auto rank = [&](const std::string& name) { return std::find(first.begin(), first.end(), name) - first.begin(); };
+  std::stable_sort(found.begin(), found.end(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+  return found;
+}
+
 }  // namespace
 
 terminal terminal_of_stdout() {
@@ -36,8 +50,9 @@ terminal terminal_of_stdout() {
   if (isatty(STDOUT_FILENO) == 0) return t;
   t.utf8 = locale_is_utf8();
   winsize size{};
+  constexpr std::size_t columns_min = 60, columns_max = 200;
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
-    t.columns = size.ws_col < columns_min ? columns_min : size.ws_col > columns_max ? columns_max : size.ws_col;
+    t.columns = std::clamp<std::size_t>(size.ws_col, columns_min, columns_max);
   return t;
 }
 
@@ -74,37 +89,17 @@ visible_output::int_type visible_output::overflow(int_type c) {
 
 int visible_output::sync() { return pass_on(gathered_.size()) && below_->pubsync() == 0 ? 0 : -1; }
 
-namespace {
-
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
-
-std::string cell(const nlohmann::json& row, const std::string& column) {
-  const auto at = row.find(column);
-  if (at == row.end() || at->is_null()) return "";
-  return one_line(at->is_string() ? at->get<std::string>() : dump_json(*at));
+std::string first_characters(std::string_view text, std::size_t count) {
+  std::size_t end = 0;
+  for (; count > 0 && end < text.size(); --count) take_character(text, end);
+  return std::string(text.substr(0, end));
 }
-
-std::vector<std::string> columns_of(const nlohmann::json& rows, const std::vector<std::string>& first) {
-  std::vector<std::string> found;
-  for (const auto& row : rows)
-    for (const auto& [key, value] : row.items())
-      if (std::find(found.begin(), found.end(), key) == found.end()) found.push_back(key);
-  const auto rank = [&](const std::string& name) { return std::find(first.begin(), first.end(), name) - first.begin(); };
-  std::stable_sort(found.begin(), found.end(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
-  return found;
-}
-
-}  // namespace
 
 std::string one_line(std::string_view s, std::size_t columns_max) {
   std::string flat(s);
-  std::replace_if(
-      flat.begin(), flat.end(), [](char c) { return c == '\n' || c == '\t' || c == '\r'; }, ' ');
+  for (const char blank : {'\n', '\t', '\r'}) std::ranges::replace(flat, blank, ' ');
   const auto shown = visible(flat);
-  std::size_t columns = 0;
-  for (std::size_t i = 0; i < shown.size(); ++i)
-    if (begins_character(shown[i]) && ++columns > columns_max) return shown.substr(0, i) + "…";
-  return shown;
+  return character_count(shown) > columns_max ? first_characters(shown, columns_max) + "…" : shown;
 }
 
 void print_table(std::ostream& out, const nlohmann::json& rows, const std::vector<std::string>& first, std::string_view nothing) {
@@ -130,22 +125,20 @@ void print_table(std::ostream& out, const nlohmann::json& rows, const std::vecto
   }
 }
 
-std::string text_at(const nlohmann::json& j, const char* key) {
+const nlohmann::json& member_at(const nlohmann::json& j, const char* key) {
+  static const nlohmann::json none;
   const auto at = j.find(key);
-  return at != j.end() && at->is_string() ? one_line(at->get<std::string>(), 120) : std::string();
+  return at == j.end() ? none : *at;
 }
 
-std::uint64_t number_at(const nlohmann::json& j, const char* key) {
-  const auto at = j.find(key);
-  return at != j.end() && at->is_number_unsigned() ? at->get<std::uint64_t>() : 0;
+const nlohmann::json& array_at(const nlohmann::json& j, const char* key) {
+  static const auto none = nlohmann::json::array();
+  return member_at(j, key).is_array() ? j[key] : none;
 }
 
-std::string counted(std::uint64_t n, const std::string& one, const std::string& many) {
-  return std::to_string(n) + " " + (n == 1 ? one : many);
-}
-
-std::string seconds(std::uint64_t ms) {
-  return std::to_string(ms / 1000) + (ms % 1000 == 0 ? "" : "." + std::to_string(ms % 1000 / 100)) + " s";
+std::string text_at(const nlohmann::json& j, const char* key, std::size_t columns_max) {
+  const auto* const text = member_at(j, key).get_ptr<const std::string*>();
+  return text == nullptr ? std::string() : one_line(*text, columns_max);
 }
 
 }  // namespace crema::cli

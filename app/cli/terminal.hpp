@@ -1,8 +1,7 @@
-// What standard output is: how wide, and whether it shows more than ASCII.
+// Printing for people: how wide standard output is, tables, and text from a node that cannot drive the terminal.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <iosfwd>
 #include <nlohmann/json_fwd.hpp>
 #include <streambuf>
@@ -21,7 +20,7 @@ terminal terminal_of_stdout();
 /// Where standard output is a terminal.
 void clear_terminal();
 
-// A stream whose readers see what acts on a terminal instead of suffering it: whatever is written to it, by whoever, has control and
+// A stream whose readers see what acts on a terminal instead of suffering it: whatever is written to it has control and
 // bidirectional characters written out (behaviors/core/text.hpp) before it leaves. JSON stays JSON: what is written out is its own escape.
 // While it lives it stands in place of the stream's buffer. One thread at a time.
 class visible_output : private std::streambuf {
@@ -42,22 +41,19 @@ class visible_output : private std::streambuf {
   std::string gathered_;  // since the last end of a line: a character may come in pieces
 };
 
-// Prints a JSON array of objects as a table for people.
-
-/// Columns: those of `first` that occur, in that order, then every other key. An empty table prints `nothing` instead.
+/// Prints a JSON array of objects as a table. Columns: those of `first` that occur, in that order, then every other key. An empty table
+/// prints `nothing` instead.
 void print_table(std::ostream& out, const nlohmann::json& rows, const std::vector<std::string>& first, std::string_view nothing);
 
+inline constexpr std::size_t short_text = 80, long_text = 400;  ///< columns
 /// Text from a node, on one line and with what could drive the terminal written out; cut after `columns_max`.
-std::string one_line(std::string_view s, std::size_t columns_max = 80);
+std::string one_line(std::string_view s, std::size_t columns_max = short_text);
+/// Of UTF-8.
+std::string first_characters(std::string_view text, std::size_t count);
 
-// Fields of a node's answers in words, safe for a terminal. What is missing or of another type is empty, or 0.
-
-std::string text_at(const nlohmann::json& j, const char* key);
-std::uint64_t number_at(const nlohmann::json& j, const char* key);
-
-/// "1 time", "7 times".
-std::string counted(std::uint64_t n, const std::string& one, const std::string& many);
-/// "3.2 s".
-std::string seconds(std::uint64_t ms);
+/// Fields of a node's answers. What is missing, or of another type, is null or empty.
+const nlohmann::json& member_at(const nlohmann::json& j, const char* key);
+const nlohmann::json& array_at(const nlohmann::json& j, const char* key);
+std::string text_at(const nlohmann::json& j, const char* key, std::size_t columns_max = 120);  ///< as one_line gives it
 
 }  // namespace crema::cli

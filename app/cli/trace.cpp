@@ -7,8 +7,8 @@
 #include <ostream>
 #include <vector>
 
-#include "app/cli/terminal.hpp"
 #include "behaviors/core/json.hpp"
+#include "behaviors/core/text.hpp"
 
 namespace crema::cli {
 
@@ -18,27 +18,20 @@ using nlohmann::json;
 
 // ---- what a step says of itself
 
-std::string text_in(const json& j, const char* key) {
-  const auto at = j.find(key);
-  return at != j.end() && at->is_string() ? one_line(at->get<std::string>()) : std::string();
-}
+std::string text_in(const json& j, const char* key) { return text_at(j, key, short_text); }
 
 std::optional<double> number_in(const json& j, const char* key) {
-  const auto at = j.find(key);
-  return at != j.end() && at->is_number() ? std::optional(at->get<double>()) : std::nullopt;
+  return member_at(j, key).is_number() ? std::optional(j[key].get<double>()) : std::nullopt;
 }
 
-const json& steps_of(const json& j) {
-  static const json none = json::array();
-  const auto at = j.find("steps");
-  return at != j.end() && at->is_array() ? *at : none;
-}
+const json& steps_of(const json& j) { return array_at(j, "steps"); }
+
+void add_to_list(std::string& list, const std::string& item) { list += (list.empty() ? "" : ", ") + item; }
 
 std::string joined(const json& j, const char* key) {
   std::string all;
-  if (const auto at = j.find(key); at != j.end() && at->is_array())
-    for (const auto& e : *at)
-      if (e.is_string()) all += (all.empty() ? "" : ", ") + one_line(e.get<std::string>());
+  for (const auto& e : array_at(j, key))
+    if (e.is_string()) add_to_list(all, one_line(e.get<std::string>()));
   return all;
 }
 
@@ -55,24 +48,19 @@ std::string cause_words(const json& step) {
 
 // What stands out: "waits", "dead letter 12 after 5 tries", "undone".
 std::string mark_words(const json& step) {
-  std::vector<std::string> marks;
-  const auto state = text_in(step, "state");
-  if (state == "waiting") {
-    const auto due = text_in(step, "dueAt");
-    marks.push_back(due.empty() ? "waits" : "due " + due);
+  std::string marks;
+  const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
+  if (state == "waiting") marks = due.empty() ? "waits" : "due " + due;
+  if (state == "unknown") marks = "its record was not found";
+  if (const auto& letter = member_at(step, "deadLetter"); letter.is_object()) {
+    const auto count = [&](const char* key) { return whole(number_in(letter, key).value_or(0)); };
+    const std::string fate = state == "dropped" ? "dropped " : "replayed ";
+    add_to_list(marks, (state == "dead" ? "" : fate) + "dead letter " + count("id") + " after " + count("attempts") + " tries");
   }
-  if (state == "unknown") marks.emplace_back("its record was not found");
-  if (const auto letter = step.find("deadLetter"); letter != step.end() && letter->is_object())
-    marks.push_back((state == "dropped" ? "dropped dead letter "
-                     : state == "dead"  ? "dead letter "
-                                        : "replayed dead letter ") +
-                    whole(number_in(*letter, "id").value_or(0)) + " after " + whole(number_in(*letter, "attempts").value_or(0)) + " tries");
-  if (const auto tries = number_in(step, "failedTries")) marks.push_back(whole(*tries) + (*tries > 1 ? " failed tries" : " failed try"));
-  if (step.value("undone", false)) marks.emplace_back("undone");
-  if (const auto notes = joined(step, "notes"); !notes.empty()) marks.push_back(notes);
-  std::string all;
-  for (const auto& m : marks) all += (all.empty() ? "" : ", ") + m;
-  return all;
+  if (const auto tries = number_in(step, "failedTries")) add_to_list(marks, whole(*tries) + (*tries > 1 ? " failed tries" : " failed try"));
+  if (step.value("undone", false)) add_to_list(marks, "undone");
+  if (const auto notes = joined(step, "notes"); !notes.empty()) add_to_list(marks, notes);
+  return marks;
 }
 
 std::string result_words(const json& step) {
@@ -93,13 +81,11 @@ std::string describe(const json& step, bool utf8) {
 struct period {
   double first = HUGE_VAL, last = -HUGE_VAL;
 
-  void take_in(std::optional<double> ms) {
-    if (!ms) return;
-    first = std::min(first, *ms);
-    last = std::max(last, *ms);
-  }
   void take_in(const json& step) {
-    for (const auto* at : {"queuedMs", "handledMs", "committedMs"}) take_in(number_in(step, at));
+    for (const auto* at : {"queuedMs", "handledMs", "committedMs"}) {
+      first = std::min(first, number_in(step, at).value_or(first));
+      last = std::max(last, number_in(step, at).value_or(last));
+    }
     for (const auto& s : steps_of(step)) take_in(s);
   }
   bool empty() const noexcept { return first > last; }
@@ -129,36 +115,17 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
   lines.push_back({head + text_in(step, "aggregate") + "  " + describe(step, utf8), number_in(step, "queuedMs"),
                    number_in(step, "handledMs"), number_in(step, "committedMs")});
   const auto& steps = steps_of(step);
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    const bool last = i + 1 == steps.size();
-    add_lines(lines, steps[i],
-              below + (utf8   ? last ? "└─ " : "├─ "
-                       : last ? "`- "
-                              : "|- "),
-              below + (last   ? "   "
-                       : utf8 ? "│  "
-                              : "|  "),
-              utf8);
+  const std::string branch = utf8 ? "├─ " : "|- ", last_branch = utf8 ? "└─ " : "`- ", trunk = utf8 ? "│  " : "|  ";
+  for (const auto& s : steps) {
+    const bool last = &s == &steps.back();
+    add_lines(lines, s, below + (last ? last_branch : branch), below + (last ? "   " : trunk), utf8);
   }
-}
-
-std::size_t columns_of(const std::string& utf8) {
-  return static_cast<std::size_t>(
-      std::count_if(utf8.begin(), utf8.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
 }
 
 // Cut to `columns`, or filled up with blanks.
 std::string fitted(const std::string& text, std::size_t columns, bool utf8) {
-  const auto have = columns_of(text);
-  if (have <= columns) return text + std::string(columns - have, ' ');
-  const std::size_t mark = utf8 ? 1 : 2;
-  std::string cut;
-  std::size_t n = 0;
-  for (const char c : text) {
-    if ((static_cast<unsigned char>(c) & 0xC0U) != 0x80U && n++ == columns - mark) break;
-    cut.push_back(c);
-  }
-  return cut + (utf8 ? "…" : "..");
+  if (const auto have = character_count(text); have <= columns) return text + std::string(columns - have, ' ');
+  return utf8 ? first_characters(text, columns - 1) + "…" : first_characters(text, columns - 2) + "..";
 }
 
 std::string bar_of(const line& l, const period& all, std::size_t columns, bool utf8) {
@@ -184,7 +151,7 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
 
   constexpr std::size_t time_columns = 10;
   std::size_t widest = 0;
-  for (const auto& l : lines) widest = std::max(widest, columns_of(l.text));
+  for (const auto& l : lines) widest = std::max(widest, character_count(l.text));
   const auto text_columns = std::min(widest, t.columns - t.columns / 4 - time_columns);
   const auto bar_columns = t.columns - text_columns - time_columns - 3;
 
@@ -228,17 +195,16 @@ class diagram {
 
   // ';' ends a statement of Mermaid and '#' begins an entity.
   static std::string plain(std::string text) {
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return c == ';' || c == '#'; }, ',');
+    for (const char special : {';', '#'}) std::ranges::replace(text, special, ',');
     return text;
   }
 
-  // Partners first: they record before who asked them does.
+  // Partners first: they record before their asker does.
   bool what_happened(const json& step, const std::string& who) {
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") == "ask") ask(s, who);
     auto words = plain(result_words(step));
-    if (const auto marks = plain(mark_words(step)); !marks.empty()) words += (words.empty() ? "" : ", ") + marks;
+    if (const auto marks = plain(mark_words(step)); !marks.empty()) add_to_list(words, marks);
     if (!words.empty()) body_ += "  Note over " + who + ": " + words + "\n";
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") != "ask") tell(s, who);
@@ -248,14 +214,14 @@ class diagram {
   void ask(const json& step, const std::string& asker) {
     const auto who = participant(step);
     body_ += "  " + asker + "->>+" + who + ": ask\n";
-    (void)what_happened(step, who);
+    what_happened(step, who);
     body_ += "  " + who + "-->>-" + asker + ": reply\n";
   }
 
   void tell(const json& step, const std::string& sender) {
     const auto who = participant(step);
     body_ += "  " + sender + "-)" + who + ": " + plain(cause_words(step)) + "\n";
-    (void)what_happened(step, who);
+    what_happened(step, who);
   }
 
   std::vector<std::string> names_;
@@ -269,32 +235,30 @@ struct aggregate_name {
   std::string prefix, context, number;
 };
 
-std::optional<aggregate_name> parse_name(const std::string& text) {
+aggregate_name parse_name(const std::string& text) {
   const auto slash = text.rfind('/');
-  if (slash == std::string::npos || slash == 0 || slash + 1 == text.size()) return std::nullopt;
-  aggregate_name n{"", text.substr(0, slash), text.substr(slash + 1)};
-  if (n.number.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
+  aggregate_name n{"", text.substr(0, slash), slash == std::string::npos ? "" : text.substr(slash + 1)};
   if (const auto before = n.context.rfind('/'); before != std::string::npos) {
     n.prefix = "/" + encoded(n.context.substr(0, before));
     n.context.erase(0, before + 1);
   }
-  return n.context.empty() ? std::nullopt : std::optional(n);
+  if (n.context.empty() || n.number.empty() || n.number.find_first_not_of("0123456789") != std::string::npos)
+    throw usage_error("'" + one_line(text) + "' is not an aggregate; give its context and number, say: crema trace order/11");
+  return n;
 }
 
 // The context's name or its collection's is good.
-std::optional<std::string> collection_of(const json& info, const std::string& context, const screen& s) {
-  const auto all = info.find("collections");
+std::string collection_of(const json& info, const std::string& context) {
   std::vector<std::string_view> known;
-  if (all != info.end() && all->is_object())
-    for (const auto& [name, collection] : all->items()) {
+  if (const auto& all = member_at(info, "collections"); all.is_object())
+    for (const auto& [name, collection] : all.items()) {
       if (!collection.is_string()) continue;
       if (name == context || collection == context) return collection.get<std::string>();
       known.push_back(name);
     }
   const auto near = nearest(context, known);
-  s.err << "crema: this node has no aggregates called '" << one_line(context) << "'"
-        << (near.empty() ? "" : "; did you mean " + one_line(near) + "?") << '\n';
-  return std::nullopt;
+  throw command_failed("this node has no aggregates called '" + one_line(context) + "'" +
+                       (near.empty() ? "" : "; did you mean " + one_line(near) + "?"));
 }
 
 }  // namespace
@@ -314,23 +278,11 @@ std::string mermaid_diagram(const json& tree) {
   return d.text();
 }
 
-int show_trace(const http_client& node, const screen& s, const terminal& t, const std::string& aggregate, bool mermaid) {
+int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid) {
   const auto name = parse_name(aggregate);
-  if (!name) {
-    s.err << "crema: '" << one_line(aggregate) << "' is not an aggregate; give its context and number, say: crema trace order/11\n";
-    return 2;
-  }
-  const auto info = fetch(node, s, name->prefix + "/actuator/info");
-  if (!info) return 1;
-  const auto collection = collection_of(*info, name->context, s);
-  if (!collection) return 1;
-  const auto tree = fetch(node, s, name->prefix + "/" + encoded(*collection) + "/" + name->number + "/trace");
-  if (!tree) return 1;
-  if (s.json)
-    s.out << dump_json(*tree, 2) << '\n';
-  else
-    s.out << (mermaid ? mermaid_diagram(*tree) : drawn_tree(*tree, t));
-  return 0;
+  const auto collection = collection_of(node.fetch(name.prefix + "/actuator/info"), name.context);
+  return node.print(node.fetch(name.prefix + "/" + encoded(collection) + "/" + name.number + "/trace"),
+                    [&](const json& tree) { node.out << (mermaid ? mermaid_diagram(tree) : drawn_tree(tree, t)); });
 }
 
 }  // namespace crema::cli

@@ -10,7 +10,7 @@
 namespace crema::cli {
 
 /// `aggregate`: "order/11", or "hotel/pay/3" where several systems are served. Returns the process's exit code.
-int show_trace(const http_client& node, const screen& s, const terminal& t, const std::string& aggregate, bool mermaid);
+int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid);
 
 /// Each conversation as an indented tree with a bar of time: ░ (.) waiting, █ (#) handled, to its commit where that is known.
 std::string drawn_tree(const nlohmann::json& tree, const terminal& t);

@@ -156,26 +156,26 @@ int restore(const cli::restore_options& options) {
   return cli::ok;
 }
 
-int recover(const cli::recover_options& options) {
-  const auto directory = options.settings.get_text("data.directory");
-  if (!options.yes) {
+int recover(const config::values& settings, bool yes) {
+  const auto directory = settings.get_text("data.directory");
+  if (!yes) {
     std::cout << "This makes the node whose data is in " << directory
               << " a cluster of one. Do so only when a majority of its cluster is lost for good:\nwhat the lost nodes had answered "
                  "last may be missing, and they must not run again. With --yes, it is done.\n";
     return cli::failed;
   }
-  auto store = store_options_of(options.settings);
+  auto store = store_options_of(settings);
   store.state.must_exist = true;
   for (const auto& shard : all_shards_in(directory)) cluster::make_only_member(replica_parts_of(shard, store));
   std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n";
   return cli::ok;
 }
 
-int make_certificates(const cli::certificate_options& options) {
-  tls::make_development_certificates(options.directory, options.names);
-  const auto at = [&](const std::string& file) { return (options.directory / file).string(); };
-  const auto own = at(options.names.front() + ".pem"), key = at(options.names.front() + "-key.pem");
-  std::cout << "Made " << options.names.size() << (options.names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"
+int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names) {
+  tls::make_development_certificates(directory, names);
+  const auto at = [&](const std::string& name) { return (directory / name).string(); };
+  const auto own = at(names.front() + ".pem"), key = at(names.front() + "-key.pem");
+  std::cout << "Made " << names.size() << (names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"
             << "  for the HTTP door:        --set http.certificateFile=" << own << " --set http.keyFile=" << key << '\n'
             << "  for a node of a cluster:  --set cluster.certificateFile=" << own << " --set cluster.keyFile=" << key
             << " --set cluster.authorityFile=" << at("authority.pem") << '\n'
@@ -183,14 +183,14 @@ int make_certificates(const cli::certificate_options& options) {
   return cli::ok;
 }
 
-int verify_audit(const cli::audit_options& options) {
-  const auto report = identity::verify_audit_log(options.file, options.noted);
+int verify_audit(const std::filesystem::path& file, const std::string& noted) {
+  const auto report = identity::verify_audit_log(file, noted);
   if (report.wrong_line != 0) {
-    std::cout << options.file.string() << " was changed: line " << report.wrong_line << " does not follow from the one before it.\n";
+    std::cout << file.string() << " was changed: line " << report.wrong_line << " does not follow from the one before it.\n";
     return cli::failed;
   }
-  if (!options.noted.empty() && !report.found) {
-    std::cout << options.file.string() << " was exchanged: no line in it has the digest " << options.noted << ".\n";
+  if (!noted.empty() && !report.found) {
+    std::cout << file.string() << " was exchanged: no line in it has the digest " << noted << ".\n";
     return cli::failed;
   }
   std::cout << report.lines << " lines, each follows from the one before it. Note this digest elsewhere, for --noted next time:\n"

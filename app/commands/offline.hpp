@@ -8,10 +8,10 @@ namespace crema::commands {
 
 int verify(const cli::verify_options& options);
 int restore(const cli::restore_options& options);
-int recover(const cli::recover_options& options);
-int make_certificates(const cli::certificate_options& options);
+int recover(const config::values& settings, bool yes);
+int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 int make_token(const cli::token_options& options);
 int make_key(const cli::key_options& options);
-int verify_audit(const cli::audit_options& options);
+int verify_audit(const std::filesystem::path& file, const std::string& noted);
 
 }  // namespace crema::commands

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "app/cli/cli.hpp"
 #include "tests/app/cli/canned_node.hpp"
 
 namespace crema::cli::trace_test {
@@ -74,7 +75,10 @@ struct result {
 
 result trace(const std::string& aggregate, const std::string& url) {
   std::ostringstream out, err;
-  const int code = show_trace(http_client(url, ""), {out, err}, {}, aggregate, false);
+  actions does;
+  does.systems = {"cafeteria"};
+  const char* const argv[] = {"crema", "trace", aggregate.c_str(), "--url", url.c_str()};
+  const int code = run(static_cast<int>(std::size(argv)), argv, does, out, err);
   return {code, out.str(), err.str()};
 }
 

@@ -1,0 +1,333 @@
+// What a running node says of itself, in words for people: health, supervisors, what waits, books, and the cluster.
+#include <algorithm>
+#include <cmath>
+#include <iomanip>
+#include <nlohmann/json.hpp>
+#include <numeric>
+#include <sstream>
+#include <thread>
+
+#include "app/cli/remote.hpp"
+#include "app/cli/terminal.hpp"
+#include "behaviors/core/json.hpp"
+
+namespace crema::cli {
+
+namespace {
+
+using nlohmann::json;
+
+std::uint64_t number_at(const json& j, const char* key) {
+  const auto& number = member_at(j, key);
+  return number.is_number_unsigned() ? number.get<std::uint64_t>() : 0;
+}
+
+// "2021-02-25T04:28:24.716+0000" → "2021-02-25 04:28:24", as `crema events` prints times.
+std::string time_at(const json& item, const char* key) {
+  auto text = text_at(item, key).substr(0, 19);
+  std::replace(text.begin(), text.end(), 'T', ' ');
+  return text;
+}
+
+// "1 time", "7 times".
+std::string counted(std::uint64_t n, const char* one, const char* many) { return std::to_string(n) + " " + (n == 1 ? one : many); }
+
+// "3.2 s".
+std::string seconds(std::uint64_t ms) {
+  return std::to_string(ms / 1000) + (ms % 1000 == 0 ? "" : "." + std::to_string(ms % 1000 / 100)) + " s";
+}
+
+// "failed 7 times, next try in 3.2 s: it threw"
+std::string words_of_failure(const json& item, const std::string& open_since = {}) {
+  auto words = "failed " + counted(number_at(item, "tries"), "time", "times");
+  if (!open_since.empty()) words += ", open since " + open_since;
+  if (item.contains("nextTryInMs")) words += ", next try in " + seconds(number_at(item, "nextTryInMs"));
+  return words + ": " + text_at(item, "lastError");
+}
+
+// ---- supervisors
+
+// "restarting in 40 ms, 3 awake, 2 restarts, 1 of 10 in 10 s, last failure: …"
+std::string words_of_child(const json& child) {
+  auto words = text_at(child, "state");
+  if (member_at(child, "running") == false) words = "stopped";
+  if (const auto wait = number_at(child, "backoffMs"); wait > 0) words += " in " + std::to_string(wait) + " ms";
+  if (const auto kind = text_at(child, "lifetime"); !kind.empty() && kind != "permanent") words += ", " + kind;
+  if (child.contains("awake")) words += ", " + std::to_string(number_at(child, "awake")) + " awake";
+  if (const auto n = number_at(child, "mailbox"); n > 0) words += ", " + counted(n, "message waits", "messages wait");
+  if (const auto n = std::max(number_at(child, "restarts"), number_at(child, "entityAndChildRestarts")); n > 0)
+    words += ", " + counted(n, "restart", "restarts");
+  if (const auto n = number_at(child, "restartsInPeriod"); n > 0)
+    words += ", of its children " + std::to_string(n) + " of " + std::to_string(number_at(child, "intensity")) + " in " +
+             seconds(number_at(child, "periodMs"));
+  if (const auto why = text_at(child, "lastFailure"); !why.empty()) words += ", last failure: " + why;
+  return words;
+}
+
+bool has_nothing_to_tell(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
+
+std::string kind_of(const std::string& name) { return name.substr(0, name.find_last_not_of("0123456789") + 1); }
+
+// One line where several of a kind are in one state and have nothing more to tell.
+void print_children(std::ostream& out, const json& parent, const std::string& indent, bool all) {
+  const auto& children = array_at(parent, "children");
+  for (auto at = children.begin(), end = at; at != children.end(); at = end) {
+    const auto name = text_at(*at, "name"), state = text_at(*at, "state");
+    const auto same = [&](const json& other) {
+      return has_nothing_to_tell(other) && text_at(other, "state") == state && kind_of(text_at(other, "name")) == kind_of(name);
+    };
+    end = !all && kind_of(name) != name && same(*at) ? std::find_if_not(at, children.end(), same) : std::next(at);
+    const bool last = end == children.end();
+    out << indent << (last ? "└─ " : "├─ ");
+    if (const auto n = std::distance(at, end); n > 1) {
+      const auto awake = std::accumulate(at, end, std::uint64_t{0}, [](auto sum, const json& c) { return sum + number_at(c, "awake"); });
+      out << kind_of(name) << "…  " << n << " " << state << (awake > 0 ? ", " + std::to_string(awake) + " awake" : "") << '\n';
+      continue;
+    }
+    out << name << "  " << words_of_child(*at) << '\n';
+    const auto below = indent + (last ? "   " : "│  ");
+    for (const auto& undo : array_at(*at, "undos"))
+      out << below << "! undo of " << text_at(undo, "aggregate") << " (" << text_at(undo, "undo") << ") "
+          << words_of_failure(undo, text_at(undo, "since")) << '\n';
+    print_children(out, *at, below, all);
+  }
+}
+
+// ---- holds and the outbox: what is open, below the reason why it is, with what to do next
+
+// `receiver`: the aggregate that has to act.
+std::string reason_of(const json& item, const std::string& receiver) {
+  auto state = text_at(item, "state");
+  const auto context = receiver.substr(0, receiver.find('/'));
+  if (state == "failing") return words_of_failure(item);
+  if (state == "context stopped") return context + " is stopped; start it: crema context start " + context;
+  if (state == "behind another") return "behind an older one to the same receiver";
+  if (state == "asker under way") return "waits for its asker, who is under way";
+  if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
+  return state;
+}
+
+// About the first, which is the worst.
+std::string advice_on_waiting(const json& item, const char* traced) {
+  const auto state = text_at(item, "state");
+  if (state == "not due") return "Nothing to do: timers fire by themselves.";
+  std::string words;
+  if (state == "failing")
+    words = "Remove the cause, and the next try succeeds. ";
+  else if (state != "context stopped")
+    words = "Look again in a minute: what is still here then is stuck. ";
+  return words + "What led to the first: crema trace " + text_at(item, traced);
+}
+
+std::string words_of_hold(const json& item) {
+  auto words = text_at(item, "aggregate");
+  if (const auto asker = text_at(item, "asker"); !asker.empty()) words += " for " + asker;
+  if (const auto undo = text_at(item, "undo"); !undo.empty()) words += ", undone by " + undo;
+  return words;
+}
+
+std::string words_of_message(const json& item) {
+  return text_at(item, "from") + " -> " + text_at(item, "to") + "  " + text_at(item, "message");
+}
+
+// How one of the two lists is shown.
+struct listing {
+  const char* target;
+  const char* rows;
+  const char* receiver;  // the field that names what has to act …
+  const char* traced;    // … and the one whose trace explains it
+  std::string (*words)(const json&);
+  const char* nothing;
+};
+
+int show_waiting(const remote& node, const listing& l, const std::string& context) {
+  constexpr std::size_t columns_max = 99;  // one_line adds a mark where it cuts
+  return node.print(node.fetch(l.target + (context.empty() ? "" : "?context=" + encoded(context))), [&](const json& document) {
+    const auto& rows = array_at(document, l.rows);
+    if (rows.empty()) {
+      node.out << l.nothing << '\n';
+      return;
+    }
+    std::string last_reason;
+    for (const auto& row : rows) {
+      if (const auto reason = one_line(reason_of(row, text_at(row, l.receiver)), columns_max); reason != last_reason)
+        node.out << (last_reason = reason) << '\n';
+      node.out << one_line("  " + time_at(row, "since") + "  " + l.words(row), columns_max) << '\n';
+    }
+    if (const auto more = number_at(document, "more"); more > 0)
+      node.out << "… and " << more << " more" << (context.empty() ? "; --context NAME shows those of one context" : "") << '\n';
+    node.out << '\n' << advice_on_waiting(rows[0], l.traced) << '\n';
+  });
+}
+
+// ---- books: each with both of its sides, then what differs, with what to do next
+
+std::string amount_at(const json& j, const char* key) { return member_at(j, key).is_number_integer() ? dump_json(j[key]) : "?"; }
+
+// "orders 12"
+std::string side_of(const json& book, const char* side) {
+  return text_at(member_at(book, side), "name") + " " + amount_at(member_at(book, side), "sum");
+}
+
+void print_differences(std::ostream& out, const json& book) {
+  const auto& all = array_at(book, "differences");
+  if (all.empty()) return;
+  out << '\n' << text_at(book, "says") << '\n';
+  const auto left = text_at(member_at(book, "left"), "name"), right = text_at(member_at(book, "right"), "name");
+  for (const auto& d : all)
+    out << "  " << time_at(d, "since") << "  " << text_at(d, "status") << "  " << text_at(d, "of") << ": " << left << ' '
+        << amount_at(d, "left") << ", " << right << ' ' << amount_at(d, "right") << '\n';
+  if (const auto open = number_at(book, "open"); open > all.size()) out << "  … and " << open - all.size() << " more\n";
+  if (const auto groups = number_at(book, "groups"); groups > 0)
+    out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 numbers (books.openMax)\n";
+}
+
+std::string advice_on_books(const json& books) {
+  for (const auto* status : {"broken", "pending"})
+    for (const auto& b : books)
+      for (const auto& d : array_at(b, "differences"))
+        if (text_at(d, "status") == status) {
+          const auto trace = "What led to the first: crema trace " + text_at(d, "of");
+          return *status == 'b' ? trace + ". What waits: crema outbox"
+                                : "Something is under way, or was given up (crema deadletters list). " + trace;
+        }
+  return {};
+}
+
+void print_books(std::ostream& out, const json& document) {
+  const auto& books = array_at(document, "books");
+  json rows = json::array();
+  for (const auto& b : books)
+    rows.push_back(
+        {{"book", text_at(b, "name")}, {"status", text_at(b, "status")}, {"left", side_of(b, "left")}, {"right", side_of(b, "right")}});
+  print_table(out, rows, {"book", "status", "left", "right"}, "This system has no books.");
+  for (const auto& b : books) print_differences(out, b);
+  if (const auto behind = number_at(document, "behind"); behind > 0)
+    out << "\nNot counted yet: " << counted(behind, "event", "events") << '\n';
+  if (const auto words = advice_on_books(books); !words.empty()) out << '\n' << words << '\n';
+}
+
+// ---- the cluster: which node leads, which follow, and which the asked node reaches
+
+std::string link_of(const json& member, const std::string& asked) {
+  if (text_at(member, "node") == asked) return "(asked)";
+  const auto since = seconds(number_at(member, "linkSinceMs"));
+  if (text_at(member, "link") == "UP") return "up for " + since;
+  const auto why = text_at(member, "lastError");
+  return "DOWN for " + since + (why.empty() ? "" : ": " + why);
+}
+
+// "0, 2"
+std::string shards_at(const json& member, const char* name) {
+  std::string text;
+  for (const auto& shard : array_at(member, name)) text += (text.empty() ? "" : ", ") + dump_json(shard);
+  return text;
+}
+
+std::string role_of(const json& member) {
+  const auto leads = shards_at(member, "leads");
+  return (leads.empty() ? text_at(member, "role") : "leads " + leads) + (member.value("drained", false) ? ", drained" : "");
+}
+
+std::string gib_of(std::uint64_t bytes) {
+  std::ostringstream text;
+  text << std::fixed << std::setprecision(1) << static_cast<double>(bytes) / (1U << 30U) << " GiB";
+  return text.str();
+}
+
+// What the asked node has heard of each: nothing of one that is silent.
+json row_of(const json& member, const std::string& asked) {
+  json row{{"node", text_at(member, "node")},
+           {"role", role_of(member)},
+           {"address", text_at(member, "address")},
+           {"link", link_of(member, asked)}};
+  if (member.contains("replicas")) row["shards"] = shards_at(member, "replicas");
+  const bool heard = member.contains("version");
+  row["version"] = text_at(member, "version");
+  row["up"] = heard ? seconds(number_at(member, "upMs")) : "";
+  row["load"] = heard ? std::to_string(std::lround(100 * member.value("load", 0.0))) + " %" : "";
+  row["disk free"] = heard ? gib_of(number_at(member, "diskFreeBytes")) : "";
+  row["behind"] = member.contains("behind") ? std::to_string(number_at(member, "behind")) : "";
+  return row;
+}
+
+void print_cluster(std::ostream& out, const json& document) {
+  for (const auto& p : array_at(document, "problems"))
+    if (p.is_string()) out << one_line(p.get<std::string>(), long_text) << '\n';
+  const auto leader = text_at(document, "leader");
+  if (!leader.empty()) {
+    out << "Cluster " << one_line(text_at(document, "cluster"));
+    if (!document.contains("shards")) out << ", led by " << one_line(leader) << " in term " << number_at(document, "term");
+    out << '\n';
+  }
+  json rows = json::array();
+  for (const auto& member : array_at(document, "nodes")) rows.push_back(row_of(member, text_at(document, "node")));
+  std::vector<std::string> columns{"node", "role", "link", "behind", "load", "disk free", "version", "up", "address"};
+  if (document.contains("shards")) columns.insert(columns.begin() + 2, "shards");
+  print_table(out, rows, columns, "It knows of no node yet.");
+}
+
+}  // namespace
+
+int show_health(const remote& node, bool live) {
+  const auto a = node.send(node.request("GET", live ? "/actuator/health/liveness" : "/actuator/health"));
+  const auto health = json_or_discarded(a.body);
+  const auto state = text_at(health, "status", long_text);
+  if (state.empty()) node.fail(a);
+  node.print(health, [&](const json& document) {
+    node.out << state << '\n';
+    for (const auto& [name, c] : member_at(document, "components").items())
+      if (text_at(c, "status") == "DOWN") node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
+  });
+  return a.status == 200 ? 0 : 1;
+}
+
+int show_supervisors(const remote& node, bool all) {
+  return node.print(node.fetch("/actuator/supervisors"), [&](const json& tree) {
+    node.out << text_at(tree, "name") << "  " << text_at(tree, "strategy") << ", gives up beyond " << number_at(tree, "intensity")
+             << " restarts in " << number_at(tree, "periodMs") << " ms";
+    if (const auto n = number_at(tree, "restartsInPeriod"); n > 0) node.out << "; lately " << n;
+    node.out << '\n';
+    print_children(node.out, tree, "", all);
+  });
+}
+
+int show_holds(const remote& node, const std::string& context) {
+  const auto* const nothing = "No step is pending. Messages that wait: crema outbox";
+  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing}, context);
+}
+
+int show_outbox(const remote& node, const std::string& context) {
+  const auto* const nothing = "No message waits. Those that nobody could handle: crema deadletters list";
+  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing}, context);
+}
+
+int show_books(const remote& node) {
+  const auto books = node.fetch("/actuator/books");
+  node.print(books, [&](const json& document) { print_books(node.out, document); });
+  return text_at(books, "status") == "broken" ? 1 : 0;
+}
+
+int show_cluster(const remote& node) {
+  return node.print(node.fetch("/actuator/cluster"), [&](const json& document) { print_cluster(node.out, document); });
+}
+
+int watch_cluster(const remote& node, std::ostream& err) {
+  for (;;) {
+    std::ostringstream shown;
+    try {
+      const auto document = node.fetch("/actuator/cluster");
+      if (node.prints_json)
+        shown << dump_json(document, 2) << '\n';
+      else
+        print_cluster(shown, document);
+    } catch (const unreachable& e) { shown << e.what() << '\n'; } catch (const command_failed& e) {
+      err << "crema: " << e.what() << '\n';
+    }
+    clear_terminal();
+    node.out << shown.str() << std::endl;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+}
+
+}  // namespace crema::cli
