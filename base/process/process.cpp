@@ -25,6 +25,15 @@ namespace {
 
 constexpr int keep_environment = 0;  // systemd's variables are read more than once
 
+const char* state_of(phase p) noexcept {
+  switch (p) {
+    case phase::ready: return "READY=1";
+    case phase::reloading: return "RELOADING=1";
+    case phase::stopping: break;
+  }
+  return "STOPPING=1";
+}
+
 request meaning_of(int signal) noexcept { return signal == SIGHUP ? request::reload : request::end; }
 
 }  // namespace
@@ -91,8 +100,7 @@ std::string inherited_address() {
 }
 
 void tell_service_manager(phase now, const std::string& status) {
-  constexpr const char* states[] = {"READY=1", "RELOADING=1", "STOPPING=1"};  // in the order of `phase`
-  ::sd_notify(keep_environment, (std::string(states[static_cast<int>(now)]) + "\nSTATUS=" + status).c_str());
+  ::sd_notify(keep_environment, (std::string(state_of(now)) + "\nSTATUS=" + status).c_str());
 }
 
 std::optional<std::chrono::milliseconds> watchdog_limit() {

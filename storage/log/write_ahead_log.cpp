@@ -1,16 +1,24 @@
 #include "storage/log/write_ahead_log.hpp"
 
+#include <sys/statvfs.h>
+#include <zstd.h>
+
 #include <algorithm>
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <exception>
 #include <mutex>
 #include <numeric>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/process/freed.hpp"
+#include "base/process/process.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/log/compressed.hpp"
-#include "storage/log/entry_reader.hpp"
 #include "storage/log/log_recovery.hpp"
-#include "storage/log/segment_supply.hpp"
+#include "storage/log/segment.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -18,6 +26,187 @@ namespace crema::storage {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr auto unfinished_segment = "next";  // the name of one that is being made
+
+std::uint64_t bytes_free(const fs::path& directory) noexcept {
+  struct statvfs found {};
+  if (statvfs(directory.c_str(), &found) != 0) return ~std::uint64_t{0};  // the write will say what is wrong
+  return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
+}
+
+// A whole, durable segment of so many bytes, made of `spent` where that is given. Throws storage_error (full, io).
+std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segment_head& head, std::uint64_t bytes,
+                                           const fs::path& spent) {
+  const auto unfinished = directory / unfinished_segment;
+  if (!spent.empty()) rename_durably(spent, unfinished);
+  {
+    segment_file file(unfinished, spent.empty() ? segment_file::use::make : segment_file::use::write);
+    const auto encoded = encode_segment_head(head);
+    file.write(0, {{encoded.data(), encoded.size()}});
+    file.write_zeros(std::max<std::uint64_t>(file.size(), encoded.size()), bytes);
+    file.sync();
+  }
+  const auto path = directory / segment_name(head.number);
+  rename_durably(unfinished, path);
+  return std::make_unique<segment_file>(path, segment_file::use::write);
+}
+
+// Segments that are ready before they are needed: their blocks are written, their head is synced, their name is durable.
+//
+// Problem: to make a file, fill it and make its name durable takes as long as many commits. Solution: a thread of its own does it ahead,
+// from a segment that is not needed any more where there is one, else with zeros. Names become durable one after the other, in the order
+// in which they are used, so that no crash leaves a gap.
+class segment_supply {
+ public:
+  /// `next`: the number of the first segment that it makes. `ready`: one that is there already, number `next - 1`, or null.
+  segment_supply(fs::path directory, std::uint64_t log_id, std::uint64_t next, std::unique_ptr<segment_file> ready,
+                 const log_options& options)
+      : directory_(std::move(directory)), log_id_(log_id), options_(options), ready_(std::move(ready)), next_(next) {
+    if (options_.ahead) thread_ = std::thread([this] { work(); });
+  }
+
+  ~segment_supply() {
+    {
+      const std::lock_guard guard(mutex_);
+      stopping_ = true;
+    }
+    changed_.notify_all();
+    if (thread_.joinable()) thread_.join();
+  }
+
+  /// The next segment; waits where it is being made. Throws storage_error (full, io).
+  std::unique_ptr<segment_file> take() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return !working_; });
+    if (!ready_) make_ready(lock);
+    auto taken = std::move(ready_);
+    try_again_ = true;
+    lock.unlock();
+    changed_.notify_all();
+    return taken;
+  }
+
+  /// These are not needed any more, oldest first.
+  void give_back(const std::vector<fs::path>& spent) {
+    {
+      std::unique_lock lock(mutex_);
+      if (keeps_spent_) return;
+      try_again_ = true;  // these need no room
+      spent_.insert(spent_.end(), spent.begin(), spent.end());
+      while (!options_.ahead && spent_.size() > spent_max) let_go_of_one(lock);
+    }
+    changed_.notify_all();
+  }
+
+  bool has_room() const noexcept { return has_room_.load(std::memory_order_relaxed); }
+  /// Tries again where the disk had no room.
+  void make_room() noexcept {
+    if (has_room_) return;
+    if (bytes_free(directory_) < options_.reserve_bytes + options_.segment_bytes) return;
+    {
+      const std::lock_guard guard(mutex_);
+      try_again_ = true;
+      if (!options_.ahead) has_room_ = true;
+    }
+    changed_.notify_all();
+  }
+
+ private:
+  static constexpr std::size_t spent_max = 3;  // kept to be used again
+
+  void work() {
+    process::schedule_as_batch();
+    std::unique_lock lock(mutex_);
+    for (;;) {
+      const auto is_due = [this] { return (!ready_ && try_again_) || spent_.size() > spent_max; };
+      changed_.wait(lock, [&] { return stopping_ || (!working_ && is_due()); });
+      if (stopping_) return;
+      try {
+        if (!ready_ && try_again_)
+          make_ready(lock);
+        else
+          let_go_of_one(lock);
+      } catch (const storage_error&) { try_again_ = false; }  // take() tries again, and throws
+    }
+  }
+
+  void make_ready(std::unique_lock<std::mutex>& lock) {
+    fs::path spent;
+    if (!spent_.empty()) {
+      spent = std::move(spent_.front());
+      spent_.pop_front();
+    }
+    const auto number = next_;
+    working_ = true;
+    lock.unlock();
+    std::unique_ptr<segment_file> made;
+    std::exception_ptr failure;
+    try {
+      if (spent.empty()) require_room();
+      made = make_segment(directory_, {log_id_, number}, options_.segment_bytes, spent);
+    } catch (const storage_error& e) {
+      failure = std::current_exception();
+      if (e.code() == storage_errc::full) has_room_ = false;
+    }
+    lock.lock();
+    working_ = false;
+    if (failure && !spent.empty()) keep_spent();
+    if (made) {
+      ready_ = std::move(made);
+      ++next_;
+      has_room_ = true;
+    }
+    changed_.notify_all();
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  void let_go_of_one(std::unique_lock<std::mutex>& lock) {
+    const auto spent = std::move(spent_.front());
+    spent_.pop_front();
+    working_ = true;
+    lock.unlock();
+    std::exception_ptr failure;
+    try {
+      remove_file(spent);
+      sync_path(directory_);
+    } catch (const storage_error&) { failure = std::current_exception(); }
+    lock.lock();
+    working_ = false;
+    if (failure) keep_spent();
+    changed_.notify_all();
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  // One may still be there that was to go. Were a later one to go, the log would have a gap.
+  void keep_spent() noexcept {
+    spent_.clear();
+    keeps_spent_ = true;
+  }
+
+  void require_room() const {
+    if (options_.reserve_bytes == 0 || bytes_free(directory_) >= options_.reserve_bytes + options_.segment_bytes) return;
+    throw storage_error(storage_errc::full, "The disk of " + directory_.string() +
+                                                " has no room for another segment of the log beside the reserve of " +
+                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; make room on it.");
+  }
+
+  const fs::path directory_;
+  const std::uint64_t log_id_;
+  const log_options options_;
+  std::atomic<bool> has_room_{true};
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::unique_ptr<segment_file> ready_;
+  std::uint64_t next_;          // of the one that is made next
+  std::deque<fs::path> spent_;  // oldest first
+  bool keeps_spent_ = false;    // one could not be let go of: from now on they stay until the log is opened again
+  bool working_ = false;        // somebody makes or removes a file; the rest of this is not locked meanwhile
+  bool try_again_ = true;       // no try has failed since somebody looked for room
+  bool stopping_ = false;
+  std::thread thread_;
+};
 
 // What a broken log is asked for is refused, and so is what one that is only read cannot do.
 class segmented_log final : public write_ahead_log {
@@ -31,13 +220,14 @@ class segmented_log final : public write_ahead_log {
         end_(recovered.end),
         durable_(end_),
         released_(std::move(applied)) {
+    if (!zstd_) throw std::bad_alloc();
     if (!options_.read_only) continue_from_end(recovered.surely_durable, recovered.stale_behind_end);
   }
 
   void append(const log_entry& entry) override {
     require_usable();
     auto stored = entry.payload;
-    const bool compressed = stored.size() >= options_.compress_from_bytes && compressor_.compress(stored, packed_);
+    const bool compressed = stored.size() >= options_.compress_from_bytes && compress(stored);
     if (compressed) stored = packed_;
     if (stored.size() > stored_bytes_max)
       throw storage_error(storage_errc::unsupported, "A commit of " + std::to_string(stored.size()) + " bytes is too large for the log.");
@@ -56,11 +246,6 @@ class segmented_log final : public write_ahead_log {
     or_break([&] { make_durable(); });
   }
 
-  log_place durable() const noexcept override {
-    const std::lock_guard guard(mutex_);
-    return durable_;
-  }
-
   void release(std::uint16_t shard, std::uint64_t index) override {
     {
       const std::lock_guard guard(mutex_);
@@ -76,23 +261,14 @@ class segmented_log final : public write_ahead_log {
   }
 
   bool read(std::uint16_t shard, std::uint64_t from, const log_visitor& visit) const override {
-    auto [segments, end, released] = readable(shard);
-    segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{shard, from - 1}})));
-    entry_reader in(std::move(segments), end);
-    for (auto last = from - 1;;) {
-      std::optional<log_entry> entry;
-      try {
-        entry = in.next();
-      } catch (const storage_error&) {
-        if (has_segment(in.segment())) throw;
-        return false;
-      }
-      if (!entry) return last >= released;
-      if (entry->shard != shard || entry->index < from || entry->kind == entry_kind::note) continue;
-      if (entry->index > last + 1) return false;
-      last = entry->index;
-      visit(*entry);
-    }
+    std::unique_lock lock(mutex_);
+    std::vector<found_segment> segments;
+    for (const auto& s : segments_) segments.push_back({s.number, path_of(s.number)});
+    const auto end = durable_;
+    const auto released = released_.contains(shard) ? released_.at(shard) : 0;
+    lock.unlock();
+    const auto last = read_shard(std::move(segments), end, shard, from, std::bind_front(&segmented_log::has_segment, this), visit);
+    return last && *last >= released;
   }
 
   log_usage usage() const override {
@@ -163,21 +339,20 @@ class segmented_log final : public write_ahead_log {
     }
   }
 
-  struct readable_part {
-    std::vector<found_segment> segments;
-    log_place end;
-    std::uint64_t released;
-  };
-  readable_part readable(std::uint16_t shard) const {
-    const std::lock_guard guard(mutex_);
-    const auto released = released_.find(shard);
-    readable_part now{{}, durable_, released == released_.end() ? 0 : released->second};
-    for (const auto& s : segments_) now.segments.push_back({s.number, path_of(s.number)});
-    return now;
-  }
   bool has_segment(std::uint64_t number) const {
     const std::lock_guard guard(mutex_);
     return std::any_of(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == number; });
+  }
+
+  // Into packed_. False: it would not become shorter.
+  bool compress(std::string_view bytes) {
+    // Faster than the disk takes what it saves, and not much larger than what better levels make of a few kilobytes.
+    constexpr int level = -3;
+    packed_.resize(ZSTD_compressBound(bytes.size()));
+    const auto n = ZSTD_compressCCtx(zstd_.get(), packed_.data(), packed_.size(), bytes.data(), bytes.size(), level);
+    if (ZSTD_isError(n) != 0 || n >= bytes.size()) return false;
+    packed_.resize(n);
+    return true;
   }
 
   void make_durable() {
@@ -263,7 +438,7 @@ class segmented_log final : public write_ahead_log {
   const std::uint64_t id_;
   std::optional<segment_supply> supply_;  // of a log that is written to
   std::unique_ptr<segment_file> file_;    // that of the end
-  compressor compressor_;
+  const std::unique_ptr<ZSTD_CCtx, process::freed<ZSTD_freeCCtx>> zstd_{ZSTD_createCCtx()};
   std::string packed_;
   bool broken_ = false;
   latest_notes notes_;
@@ -293,9 +468,7 @@ void make_log(const fs::path& directory, std::uint64_t log_id, const log_options
 }
 
 std::unique_ptr<write_ahead_log> no_log() {
-  log_options options;
-  options.read_only = true;
-  return std::make_unique<segmented_log>(fs::path(), options, recovered_log{}, last_indexes{});
+  return std::make_unique<segmented_log>(fs::path(), log_options{.read_only = true}, recovered_log{}, last_indexes{});
 }
 
 std::unique_ptr<write_ahead_log> open_log(const fs::path& directory, const log_options& options, const log_visitor& visit,

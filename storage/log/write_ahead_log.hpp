@@ -4,7 +4,7 @@
 // known, and it is opened again (a sync is never tried twice). A segment is ready before it is needed: its blocks are written, its head
 // is synced, its name is durable. One that nobody needs any more (release) becomes the next one, so its blocks need not be written anew.
 //
-// What is released may be kept (`kept_bytes`), so that read() finds it: for whoever follows, and was away.
+// What is released may be kept (`kept_bytes`), so that read() finds it: for a follower that was away.
 //
 // A log is read to its end by opening it. What was written and not synced may be there, be torn or be missing: the first entry that is
 // not whole ends the log. Where an entry behind it was written after a sync beyond it, that is damage, and the log does not open.
@@ -12,7 +12,7 @@
 // Entries carry shard, term and index, as a cluster wants them; several shards of a process may share one log.
 //
 // A replica (cluster/replica.hpp) writes what others may not agree to. So an entry of a shard that has a note may have an index that was
-// there before: it replaces that one and all behind it. A note is what the replica itself must not forget. Whoever reads such a log sees
+// there before: it replaces that one and all behind it. A note is what the replica itself must not forget. A reader of such a log sees
 // what was replaced, too, and what replaces it behind that.
 // Threads: append() and sync() from one at a time, the rest from any.
 #pragma once
@@ -23,12 +23,16 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 
-#include "storage/log/log_format.hpp"
-
 namespace crema::storage {
+
+/// What an entry is. FROZEN.
+enum class entry_kind : std::uint8_t {
+  changes,  ///< what a commit changes
+  members,  ///< of a replicated shard: a change of its replicas
+  note,     ///< a replica's own, and none of its shard's entries
+};
 
 struct log_entry {
   std::uint16_t shard = 0;
@@ -68,15 +72,13 @@ class write_ahead_log {
   /// each shard stays for as long as the log.
   virtual void append(const log_entry& entry) = 0;
   virtual void sync() = 0;
-  /// Everything before this place is durable.
-  virtual log_place durable() const noexcept = 0;
 
   /// Entries of the shard up to this index are not needed any more: whole segments of such entries are kept for a while, go, or are used
   /// again.
   virtual void release(std::uint16_t shard, std::uint64_t index) = 0;
 
-  /// Keeps what the shard has behind this index, for whoever gets a copy of the state as it was there: until that is more than `bytes_max`,
-  /// or the disk is short. What an earlier call keeps stays, too.
+  /// Keeps what the shard has behind this index, for a node that gets a copy of the state as it was there: until that is more than
+  /// `bytes_max`, or the disk is short. What an earlier call keeps stays, too.
   virtual void keep_behind(std::uint16_t shard, std::uint64_t index, std::uint64_t bytes_max) = 0;
 
   /// Visits the entries of the shard from this index on, but no notes, up to what was durable when it was called. Commits go on beside it,

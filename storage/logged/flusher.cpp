@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/process/process.hpp"
-#include "storage/logged/logged_store.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -15,8 +14,6 @@ layers in_memory::as_published() const {
   return over;
 }
 
-std::uint64_t in_memory::bytes() const noexcept { return active->bytes() + (flushing ? flushing->bytes() : 0); }
-
 // The last version of each key, in the order of the keys: a page that has several of them is written once.
 //
 // A collection grows in the middle of its table, where LMDB splits a full page into halves, and the left one never gets another row. So
@@ -24,9 +21,8 @@ std::uint64_t in_memory::bytes() const noexcept { return active->bytes() + (flus
 void write_down(store& into, const layer& what, const state_place& place) {
   const auto tx = into.write();
   std::vector<change> later;
-  const auto write = [&](const change& c) { c.value ? tx->put(c.where, c.key, *c.value) : tx->erase(c.where, c.key); };
   const auto second_pass = [&] {
-    for (const auto& c : later) write(c);
+    for (const auto& c : later) apply_change(*tx, c);
     later.clear();
   };
   for (std::size_t i = 0; i < table_count; ++i) {
@@ -36,7 +32,7 @@ void write_down(store& into, const layer& what, const state_place& place) {
     std::size_t n = 0;
     for (at.seek({}); at.there(); at.next(), ++n) {
       const change c{t, at.key(), at.value()};
-      has_rows&& n % 9 % 2 == 1 ? later.push_back(c) : write(c);
+      has_rows&& n % 9 % 2 == 1 ? later.push_back(c) : apply_change(*tx, c);
       if (later.size() == 1024) second_pass();  // while their pages are in the processor's cache
     }
     second_pass();
@@ -58,18 +54,13 @@ flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> 
   if (options_.flush_beside) thread_ = std::thread([this] { work(); });
 }
 
-flusher::~flusher() {
+void flusher::stop() {
   {
     const std::lock_guard guard(mutex_);
     stopping_ = true;
   }
   changed_.notify_all();
   if (thread_.joinable()) thread_.join();
-}
-
-// One flush, or two in a row, end nobody who has only just begun.
-snapshot_age flusher::age_from_now() const noexcept {
-  return {flushed_bytes_, std::max(options_.snapshot_bytes_max, 2 * options_.memory_bytes_max)};
 }
 
 // ---- the committing thread
@@ -241,11 +232,7 @@ void flusher::write_state(const memtable& what, bool closed) const {
 }
 
 void flusher::close(bool without_log) {
-  std::unique_lock lock(mutex_);
-  stopping_ = true;
-  lock.unlock();
-  changed_.notify_all();
-  if (thread_.joinable()) thread_.join();
+  stop();
   if (!failure_.empty()) refuse();
   const auto present = now();
   if (present->flushing) write_state(*present->flushing, false);

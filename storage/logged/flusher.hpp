@@ -4,6 +4,7 @@
 // the log. A flush that finds no room is tried again when there is some; one that fails otherwise ends all writing.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -15,17 +16,12 @@
 #include <string>
 #include <string_view>
 #include <thread>
-#include <utility>
 
 #include "storage/logged/logged_store.hpp"
-#include "storage/logged/merged_reads.hpp"
 #include "storage/memtable/memtable.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
-
-// How long a commit waits where flushes cannot keep up, so that all wait a little and none for a whole flush. Pure. Private to
-// storage/logged.
 
 /// What a commit finds in memory while a flush is under way.
 struct memory_load {
@@ -37,48 +33,9 @@ struct memory_load {
   std::chrono::nanoseconds flush_time{0};  ///< of the whole flush, as far as is known
 };
 
+/// How long a commit waits where flushes cannot keep up, so that all wait a little and none for a whole flush. Pure.
 /// Nothing: until there is less than `bytes_max`.
 std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept;
-
-// How long a snapshot may be read. For as long as it lives, memtables stay in memory and pages of the state store are not used again. So
-// it is measured by what was flushed since it began, not by a clock. Private to storage/logged.
-class snapshot_age {
- public:
-  /// `flushed`: counts on while this lives.
-  snapshot_age(const std::atomic<std::uint64_t>& flushed, std::uint64_t bytes_max) noexcept
-      : flushed_(&flushed), last_(flushed.load(std::memory_order_relaxed) + bytes_max) {}
-
-  /// Throws storage_error: expired.
-  void check() const {
-    if (flushed_->load(std::memory_order_relaxed) > last_) expire();
-  }
-
- private:
-  [[noreturn]] static void expire() {
-    throw storage_error(
-        storage_errc::expired,
-        "Reading this took longer than its state is kept while others write (data.snapshotBytesMax); ask again, or for less.");
-  }
-
-  const std::atomic<std::uint64_t>* flushed_;
-  std::uint64_t last_;
-};
-
-class ageing_cursor final : public cursor {
- public:
-  ageing_cursor(std::unique_ptr<cursor> at, snapshot_age age) : at_(std::move(at)), age_(age) {}
-
-  bool seek(std::string_view key) override { return age_.check(), at_->seek(key); }
-  bool next() override { return age_.check(), at_->next(); }
-  bool prev() override { return age_.check(), at_->prev(); }
-  bool seek_before(std::string_view key) override { return age_.check(), at_->seek_before(key); }
-  std::string_view key() const override { return at_->key(); }
-  std::string_view value() const override { return at_->value(); }
-
- private:
-  const std::unique_ptr<cursor> at_;
-  const snapshot_age age_;
-};
 
 /// The memtable that takes commits, and the one that is being flushed.
 struct in_memory {
@@ -86,7 +43,7 @@ struct in_memory {
   std::shared_ptr<const memtable> flushing;  ///< may be null
 
   layers as_published() const;
-  std::uint64_t bytes() const noexcept;
+  std::uint64_t bytes() const noexcept { return active->bytes() + (flushing ? flushing->bytes() : 0); }
 };
 
 /// One transaction with all changes, and the place to which they bring the store. Throws storage_error.
@@ -97,9 +54,7 @@ class flusher {
   /// `active`: what the log has and the state does not.
   flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
           const logged_options& options);
-  ~flusher();
-  flusher(const flusher&) = delete;
-  flusher& operator=(const flusher&) = delete;
+  ~flusher() { stop(); }
 
   /// Any thread.
   std::shared_ptr<const in_memory> now() const {
@@ -110,8 +65,12 @@ class flusher {
   /// Whether a commit would wait now, and how long all have waited so far. Any thread.
   bool slows_commits() const noexcept { return memory_bytes() > free_bytes() && !no_room_.load(std::memory_order_relaxed); }
   std::chrono::nanoseconds commits_waited() const noexcept { return std::chrono::nanoseconds(waited_ns_.load(std::memory_order_relaxed)); }
-  /// For a snapshot that begins now. Any thread.
-  snapshot_age age_from_now() const noexcept;
+  /// Since this was opened. Any thread.
+  std::uint64_t flushed_bytes() const noexcept { return flushed_bytes_.load(std::memory_order_relaxed); }
+  /// A snapshot that begins now expires beyond these. One flush, or two in a row, end none that has only just begun.
+  std::uint64_t expiry_from_now() const noexcept {
+    return flushed_bytes() + std::max(options_.snapshot_bytes_max, 2 * options_.memory_bytes_max);
+  }
   /// What the state store lacks for what is in memory. Any thread.
   shortage short_of() const noexcept;
 
@@ -131,6 +90,7 @@ class flusher {
 
  private:
   void work();
+  void stop();
   bool put_aside(bool at_once);
   void flush();
   void set_now(in_memory next);
@@ -150,7 +110,7 @@ class flusher {
   mutable std::mutex pointing_;
   std::shared_ptr<const in_memory> now_;
   std::atomic<std::uint64_t> memory_bytes_{0};
-  std::atomic<std::uint64_t> flushed_bytes_{0};  // since this was opened
+  std::atomic<std::uint64_t> flushed_bytes_{0};
   std::atomic<std::int64_t> waited_ns_{0};
   std::atomic<bool> no_room_{false};                          // the last flush found none
   std::atomic<std::uint64_t> state_room_{~std::uint64_t{0}};  // bytes that the state store may still grow by, when it was last asked

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "behaviors/core/codec.hpp"
-#include "storage/log/log_recovery.hpp"
 #include "storage/logged/logged_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
@@ -34,7 +33,7 @@ void visit_missing(const std::filesystem::path& log_directory, std::uint64_t las
 std::uint64_t take_missing(transaction& into, const std::filesystem::path& log_directory) {
   auto last = read_place(into)->index;
   visit_missing(log_directory, last, [&](const log_entry& e) {
-    visit_changes(e.payload, [&](const change& c) { c.value ? into.put(c.where, c.key, *c.value) : into.erase(c.where, c.key); });
+    visit_changes(e.payload, [&](const change& c) { apply_change(into, c); });
     last = e.index;
   });
   return last;

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "storage/log/log_repair.hpp"
+#include "storage/log/log_recovery.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -11,8 +11,7 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/flusher.hpp"
-#include "storage/logged/merged_reads.hpp"
-#include "storage/logged/state_copy.hpp"
+#include "storage/memtable/memtable.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -23,11 +22,43 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view place_key = "place";  // FROZEN
 
+// How long a snapshot may be read. For as long as it lives, memtables stay in memory and pages of the state store are not used again. So
+// it is measured by what was flushed since it began, not by a clock.
+struct snapshot_age {
+  void check() const {
+    if (memory.flushed_bytes() > expiry) expire();
+  }
+  [[noreturn]] static void expire() {
+    throw storage_error(
+        storage_errc::expired,
+        "Reading this took longer than its state is kept while others write (data.snapshotBytesMax); ask again, or for less.");
+  }
+
+  const flusher& memory;
+  const std::uint64_t expiry = memory.expiry_from_now();
+};
+
+class ageing_cursor final : public cursor {
+ public:
+  ageing_cursor(std::unique_ptr<cursor> at, snapshot_age age) : at_(std::move(at)), age_(age) {}
+
+  bool seek(std::string_view key) override { return age_.check(), at_->seek(key); }
+  bool next() override { return age_.check(), at_->next(); }
+  bool prev() override { return age_.check(), at_->prev(); }
+  bool seek_before(std::string_view key) override { return age_.check(), at_->seek_before(key); }
+  std::string_view key() const override { return at_->key(); }
+  std::string_view value() const override { return at_->value(); }
+
+ private:
+  const std::unique_ptr<cursor> at_;
+  const snapshot_age age_;
+};
+
 // The state store with what is in memory over it, as of one commit.
 class merged_snapshot final : public snapshot {
  public:
   merged_snapshot(const flusher& memory, const store& state)
-      : age_(memory.age_from_now()), memory_(memory.now()), over_(memory_->as_published()), below_(state.read()) {
+      : age_{memory}, memory_(memory.now()), over_(memory_->as_published()), below_(state.read()) {
     // Where a memtable was put aside meanwhile and is flushed already, the state is ahead of what was in memory.
     for (auto now = memory.now(); now != memory_; now = memory.now()) {
       memory_ = std::move(now);
@@ -136,7 +167,7 @@ class logged_transaction final : public transaction {
     if (own_ && indexed_[static_cast<std::size_t>(c.where)]) own_->insert(c.where, c.key, c.value, own_number);
     append_change(changes_, c);
   }
-  // Only who reads what it wrote needs that in order.
+  // Only a transaction that reads what it wrote needs that in order.
   void index_own(table t) const {
     require_open();
     if (!own_) own_ = std::make_unique<memtable>(0);
@@ -178,6 +209,75 @@ class logged_transaction final : public transaction {
   mutable layers over_;
   mutable std::unique_ptr<snapshot> below_;
 };
+
+// A copy of the state store says of which log it is and up to which entry, and that it needs none: whatever log comes to lie beside it is
+// not its own. Once another writer commits to it, it says so no more, and is no copy.
+state_place place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
+
+// Writes what was in memory to a copy that was begun after `over` was taken.
+// A flush takes a memtable as a whole, so the copy has all of one or nothing.
+void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
+  const auto there = read_place(*copy.read());
+  auto index = there ? there->index : 0;
+  for (auto l = over.rbegin(); l != over.rend(); ++l) {
+    if (l->number <= index) continue;
+    index = l->number;
+    write_down(copy, *l, place_of_copy(log_id, index));
+  }
+  const auto tx = copy.write();
+  put_place(*tx, place_of_copy(log_id, index));
+  tx->commit();
+}
+
+[[noreturn]] void refuse_copy(const std::string& why, const std::string& and_do = {}) {
+  throw storage_error(storage_errc::outdated, why + "; make a whole backup into a new directory" + and_do + ".");
+}
+[[noreturn]] void refuse_other_past() {
+  refuse_copy("This backup has what the node does not have: the node's data were put back to an earlier state since");
+}
+
+// Data that were put back to an earlier state have the same log, and went on otherwise. So the last commit of the copy has to be this one:
+// what it left is there as it left it.
+void require_same_past(const snapshot& copy, const layer& last) {
+  for (std::size_t i = 0; i < table_count; ++i) {
+    const auto t = static_cast<table>(i);
+    memtable_walk at(last.changes->of(t), last.number);
+    for (at.seek({}); at.there(); at.next())
+      if (copy.get(t, at.key()) != at.value()) refuse_other_past();
+  }
+}
+
+// Writes to a copy what came since and is durable now, with about `step_bytes` of it in memory and in one transaction. After each, the copy
+// is as one commit left the store.
+void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
+  const auto place = read_place(*copy.read());
+  if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or it is of other data");
+  auto step = std::make_unique<memtable>(place->index);
+  const auto end_step = [&] {
+    if (step->empty()) return;
+    write_down(copy, {step.get(), step->published()}, place_of_copy(log_id, step->published()));
+    step = std::make_unique<memtable>(step->published());
+  };
+  bool is_of_this_past = false;
+  const bool all = log.read(the_shard, place->index, [&](const log_entry& e) {
+    if (stop.stop_requested())
+      throw storage_error(storage_errc::stopped, "The backup was stopped; what is there is whole, as of an earlier moment.");
+    visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
+    step->publish(e.index);
+    if (e.index == place->index) {
+      require_same_past(*copy.read(), {step.get(), e.index});
+      is_of_this_past = true;
+      step = std::make_unique<memtable>(e.index);
+    } else if (step->bytes() >= step_bytes) {
+      end_step();
+    }
+  });
+  if (!all)
+    refuse_copy("The log does not reach back to the last commit in this backup",
+                ", and raise data.logKeptBytes, so that it does the next time");
+  if (!is_of_this_past) refuse_other_past();
+  end_step();
+}
 
 class logged_store final : public replica_store {
  public:
@@ -243,7 +343,7 @@ class logged_store final : public replica_store {
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
       throw storage_error(storage_errc::format,
                           "There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
-    storage::update_copy(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
+    bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
   }
   // What the log keeps goes where the state needs its room.
   store_usage usage() const override {

@@ -1,54 +1,168 @@
-// What was committed and is not in the state store yet: the tables' changes, each with the number of its commit.
+// What was committed and is not in the state store yet: the tables' changes, each with the number of its commit. And a table as
+// one commit left it: memtables over what the state store has. For storage/logged.
 //
 // One thread puts changes in and publishes them; a reader sees what was published when it asked, whatever comes meanwhile. Memory goes
-// when the last who holds the memtable lets go of it.
+// with the last owner of the memtable.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "storage/memtable/arena.hpp"
-#include "storage/memtable/skip_list.hpp"
 #include "storage/store.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
 
+/// Memory that only grows and goes all at once. One thread allocates; what it got may be read by others.
+class arena {
+ public:
+  /// Aligned for any pointer or number.
+  void* allocate(std::size_t bytes) {
+    const auto rounded = (bytes + alignment - 1) / alignment * alignment;
+    if (rounded > left_) return allocate_chunk(rounded);
+    auto* const at = free_;
+    __builtin_prefetch(at + std::min<std::size_t>(left_, 1024), 1);
+    free_ += rounded;
+    left_ -= rounded;
+    return at;
+  }
+
+  /// Of the chunks taken. Any thread.
+  std::size_t bytes() const noexcept { return bytes_.load(std::memory_order_relaxed); }
+
+ private:
+  static constexpr std::size_t alignment = 8, first_chunk_bytes = std::size_t{16} << 10U, chunk_bytes_max = std::size_t{256} << 10U;
+
+  // What is large gets a chunk of its own, and the one in use goes on being used. Chunks grow, so that little takes little.
+  [[gnu::noinline]] void* allocate_chunk(std::size_t rounded) {
+    const bool own = rounded > chunk_bytes_ / 4;
+    const auto size = own ? rounded : chunk_bytes_;
+    if (!own) chunk_bytes_ = std::min(2 * chunk_bytes_, chunk_bytes_max);
+    chunks_.push_back(std::make_unique_for_overwrite<std::byte[]>(size));
+    bytes_.fetch_add(size, std::memory_order_relaxed);
+    auto* const at = chunks_.back().get();
+    if (!own) {
+      free_ = at + rounded;
+      left_ = size - rounded;
+    }
+    return at;
+  }
+
+  std::vector<std::unique_ptr<std::byte[]>> chunks_;
+  std::size_t chunk_bytes_ = first_chunk_bytes;
+  std::byte* free_ = nullptr;
+  std::size_t left_ = 0;
+  std::atomic<std::size_t> bytes_{0};
+};
+
+/// Keys in order, each with its versions: one writer, and readers that never wait.
+///
+/// Problem: a reader wants the state of one commit while the next one is being written. Solution: nothing is changed in place or freed. A
+/// key that is new becomes a node, linked from the lowest level to its highest; a value that is new becomes a version in front of those
+/// of its key. A reader follows pointers that were stored with release, and passes over versions that are newer than its own.
+/// The writer compares prefixes of keys, which lie beside the links to them: so it rarely looks at a node that it only passes, and that is
+/// in no cache.
+/// After Pugh, "Skip lists: a probabilistic alternative to balanced trees" (1990), as LevelDB and others use it.
+///
+/// Threads: insert() from one at a time; everything else from any.
+class skip_list {
+ public:
+  /// A value that a key had from this version on.
+  class version {
+   public:
+    std::uint64_t number() const noexcept { return number_; }
+    /// Nothing: the key was erased.
+    std::optional<std::string_view> value() const noexcept {
+      if (erased_) return std::nullopt;
+      return std::string_view(reinterpret_cast<const char*>(this + 1), size_);
+    }
+
+   private:
+    friend class skip_list;
+    std::uint64_t number_ = 0;
+    const version* older_ = nullptr;
+    std::uint32_t size_ = 0;
+    bool erased_ = false;
+  };
+
+  class node {
+   public:
+    std::string_view key() const noexcept { return {reinterpret_cast<const char*>(links() + height_), key_size_}; }
+    /// The newest that is at most `number`, or null.
+    const version* at(std::uint64_t number) const noexcept {
+      const auto* v = newest_.load(std::memory_order_acquire);
+      while (v != nullptr && v->number_ > number) v = v->older_;
+      return v;
+    }
+    const node* next() const noexcept { return link(0).load(std::memory_order_acquire); }
+
+   private:
+    friend class skip_list;
+    struct level_link {
+      std::atomic<node*> to{nullptr};
+      key_prefix prefix;  // of the key there; for the writer alone
+    };
+    level_link* links() const noexcept { return reinterpret_cast<level_link*>(const_cast<node*>(this) + 1); }
+    std::atomic<node*>& link(std::size_t level) const noexcept { return links()[level].to; }
+    key_prefix& prefix_behind(std::size_t level) noexcept { return links()[level].prefix; }
+
+    std::atomic<const version*> newest_{nullptr};
+    std::uint32_t key_size_ = 0;
+    std::uint32_t height_ = 0;
+    // Behind it: the links, from the lowest level up, and its key.
+  };
+
+  /// The list lives as long as its memory.
+  explicit skip_list(arena& memory);
+
+  /// `value`: nothing where the key is erased. Numbers never fall. Keys that come in order are found from where the last one was.
+  void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
+  /// For the writer: brings the ways to these keys into the processor's cache, if they are many and in order. Changes nothing.
+  void prefetch(std::span<const key_prefix> keys) const;
+
+  // What the writer adds meanwhile may be missed: its versions are newer than any that were there when the reader began.
+  const node* first() const noexcept { return head_->next(); }
+  const node* first_from(std::string_view key) const noexcept;   ///< the first ≥ key, or null
+  const node* last_before(std::string_view key) const noexcept;  ///< the last < key, or null
+  const node* last() const noexcept;
+
+ private:
+  static constexpr std::size_t height_max = 12;  // 4^12 keys
+  using path = std::array<node*, height_max>;    // of each level, the last node before a key
+
+  node* make_node(std::string_view key, std::size_t height);
+  const version* make_version(std::optional<std::string_view> value, std::uint64_t number, const version* older);
+  node* find(std::string_view key, key_prefix wanted);  // sets before_; the node of the key, or null
+  std::size_t random_height() noexcept;
+  const node* last_where(auto is_before) const noexcept;
+
+  arena& memory_;
+  node* const head_;
+  path before_;      // of what would follow the last key inserted, or of that key itself
+  key_prefix last_;  // of that key
+  std::uint64_t random_ = 0x9E3779B97F4A7C15ULL;
+};
+
 class memtable {
  public:
   /// `before`: the number of the last commit that is not in it.
   explicit memtable(std::uint64_t before) : memtable(before, std::make_index_sequence<table_count>{}) {}
-  memtable(const memtable&) = delete;
-  memtable& operator=(const memtable&) = delete;
 
   /// A change of the commit `number`; nothing where the key is erased. Nobody sees it before it is published.
   void insert(table t, std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
     lists_[static_cast<std::size_t>(t)].insert(key, value, number);
   }
   /// Those of a write set. Throws decode_error.
-  void insert_all(std::string_view changes, std::uint64_t number) {
-    std::vector<change> of_one_table;
-    std::vector<key_prefix> prefixes;
-    of_one_table.reserve(changes.size() / 128);
-    prefixes.reserve(of_one_table.capacity());
-    const auto insert_these = [&] {
-      if (of_one_table.empty()) return;
-      of(of_one_table.front().where).prefetch(prefixes);
-      for (const auto& c : of_one_table) insert(c.where, c.key, c.value, number);
-      of_one_table.clear();
-      prefixes.clear();
-    };
-    visit_changes(changes, [&](const change& c) {
-      if (!of_one_table.empty() && of_one_table.front().where != c.where) insert_these();
-      of_one_table.push_back(c);
-      prefixes.push_back(key_prefix::of(c.key));
-    });
-    insert_these();
-  }
+  void insert_all(std::string_view changes, std::uint64_t number);
   /// All commits up to this one are there.
   void publish(std::uint64_t number) noexcept { published_.store(number, std::memory_order_release); }
   std::uint64_t published() const noexcept { return published_.load(std::memory_order_acquire); }
@@ -98,5 +212,20 @@ class memtable_walk {
   const skip_list::node* at_ = nullptr;
   const skip_list::version* seen_ = nullptr;
 };
+
+/// Memtables, the newest first, each as a commit left it.
+struct layer {
+  const memtable* changes = nullptr;
+  std::uint64_t number = 0;  ///< commits up to this one are seen
+};
+using layers = std::vector<layer>;
+
+/// What the topmost layer that knows the key says; null: none does.
+const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept;
+
+/// `changing`: keys may come into the topmost layer between two steps, as under a transaction.
+std::unique_ptr<cursor> open_merged(std::unique_ptr<cursor> below, const layers& over, table t, bool changing);
+
+std::uint64_t count_merged(const snapshot& below, const layers& over, table t);
 
 }  // namespace crema::storage

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "storage/log/segment_file.hpp"
+#include "storage/log/segment.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/support/faulty_disk.hpp"
 

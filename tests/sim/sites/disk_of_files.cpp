@@ -9,7 +9,6 @@
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/lmdb/page_check.hpp"
 #include "storage/log/log_recovery.hpp"
-#include "storage/log/log_repair.hpp"
 #include "storage/node_store.hpp"
 #include "tests/sim/sites/disk.hpp"
 #include "tests/support/scratch_disk.hpp"

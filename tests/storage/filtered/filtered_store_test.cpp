@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "storage/faulty/faulty_store.hpp"
-#include "storage/filtered/bloom_filter.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log/segment_file.hpp"
+#include "storage/log/segment.hpp"
 #include "storage/store.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/support/scratch_disk.hpp"

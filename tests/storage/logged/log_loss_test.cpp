@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log/segment_file.hpp"
+#include "storage/log/segment.hpp"
 #include "storage/logged/logged_store.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"

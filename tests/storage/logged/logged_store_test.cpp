@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "storage/faulty/faulty_store.hpp"
-#include "storage/log/segment_file.hpp"
+#include "storage/log/segment.hpp"
 #include "storage/log/write_ahead_log.hpp"
 #include "storage/logged/flusher.hpp"
 #include "storage/memory/memory_store.hpp"

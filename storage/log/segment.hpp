@@ -1,13 +1,23 @@
-// The bytes of a log segment: its head, and the heads of its entries. Pure. FROZEN: docs/formats/log.md.
+// One file of the log: its head, the heads of its entries, its name, and the open file. Private to storage/log.
+// FROZEN: docs/formats/log.md.
 //
 // Every head carries a check that covers where it stands, so that nothing is taken for an entry that is left of an earlier use of the
 // file, or that was copied to another place.
 #pragma once
 
+#include <fcntl.h>
+
 #include <array>
 #include <cstdint>
+#include <filesystem>
+#include <map>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
+
+#include "storage/directory/durable_file.hpp"
+#include "storage/log/write_ahead_log.hpp"
 
 namespace crema::storage {
 
@@ -27,13 +37,6 @@ inline constexpr std::size_t segment_head_bytes = 40;
 std::array<char, segment_head_bytes> encode_segment_head(const segment_head& head) noexcept;
 /// Nothing where it is not one. Throws storage_error (format) for a version that this program does not know.
 std::optional<segment_head> decode_segment_head(std::string_view bytes);
-
-/// What an entry is. FROZEN.
-enum class entry_kind : std::uint8_t {
-  changes,  ///< what a commit changes
-  members,  ///< of a replicated shard: a change of its replicas
-  note,     ///< a replica's own, and none of its shard's entries
-};
 
 struct entry_head {
   std::uint32_t stored_bytes = 0;  ///< of the payload as it stands in the file
@@ -57,5 +60,51 @@ std::uint64_t payload_check_of(std::string_view stored) noexcept;
 constexpr std::uint64_t entry_bytes(std::uint64_t stored_bytes) noexcept {
   return (entry_head_bytes + stored_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
 }
+
+/// Each segment repeats the latest note of every shard that has one, with the index of the entry that comes next.
+struct latest_note {
+  std::string payload;
+  std::uint64_t next_index = 0;
+};
+using latest_notes = std::map<std::uint16_t, latest_note>;
+void remember(latest_notes& notes, const log_entry& entry);
+
+/// Open. Threads: as its owner says.
+class segment_file {
+ public:
+  enum class use { read = O_RDONLY, write = O_RDWR, make = O_RDWR | O_CREAT | O_TRUNC };
+  /// Throws storage_error (full, io).
+  segment_file(std::filesystem::path path, use how);
+
+  const std::filesystem::path& path() const noexcept { return path_; }
+  std::uint64_t size() const;
+
+  /// Of what the file has from there, at most so many bytes.
+  std::string read(std::uint64_t from, std::uint64_t bytes_max) const;
+  /// All of the pieces, one behind the other.
+  void write(std::uint64_t from, std::vector<std::string_view> pieces);
+  void write_zeros(std::uint64_t from, std::uint64_t to);
+  /// fdatasync: the bytes and the length of the file.
+  void sync();
+
+ private:
+  [[noreturn]] void refuse(const char* doing, int why) const;
+
+  std::filesystem::path path_;
+  file_descriptor file_;
+};
+
+/// "000000000000002a.log". Numbers count from 1.
+std::string segment_name(std::uint64_t number);
+
+struct found_segment {
+  std::uint64_t number = 0;
+  std::filesystem::path path;
+};
+/// In the order of their numbers.
+std::vector<found_segment> list_segments(const std::filesystem::path& directory);
+
+/// What stands at the head of a segment. Throws storage_error: corrupt (it is not one, or not the one that its name says), format.
+segment_head head_of(const segment_file& file, std::uint64_t number);
 
 }  // namespace crema::storage
