@@ -1,6 +1,6 @@
 // What stands behind every value on disk: four bytes of a hash of its table, its key and itself. Pure. Private to storage/lmdb.
 //
-// A bit that a disk, memory or a copy flipped is noticed by whoever reads the value, and so is a value that stands under another key.
+// A bit that a disk, memory or a copy flipped is noticed when the value is read, and so is a value that stands under another key.
 // FROZEN: docs/formats/tables.md.
 #pragma once
 

@@ -3,19 +3,14 @@
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <stdexcept>
 #include <string>
 
-#include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/lmdb/data_copy.hpp"
-#include "storage/lmdb/free_pages.hpp"
-#include "storage/lmdb/lmdb_error.hpp"
 
 namespace crema::storage {
 
@@ -23,20 +18,104 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// What the first commit writes takes some 100 KiB. A larger file beside the note that it is being made was put there by somebody.
+constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
+
+constexpr auto what_to_do = "; restore a backup into a new directory ('crema restore'), or give another one with --data";
+
+[[noreturn]] void refuse_nothing(const fs::path& directory) {
+  refuse_format("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
+}
+
+std::optional<std::uint64_t> size_of(const fs::path& file) {
+  std::error_code error;
+  const auto bytes = fs::file_size(file, error);
+  if (error == std::errc::no_such_file_or_directory) return std::nullopt;
+  if (error)
+    throw storage_error(storage_errc::io,
+                        "Cannot look at " + file.string() + ": " + error.message() + "; look at the disk and who may read it.");
+  return bytes;
+}
+
+void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
+  const auto file = directory / data_file_name;
+  if (bytes > being_made_bytes_max)
+    throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " says that it is being made, but " + file.string() +
+                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do + ".");
+  remove_file(file);
+  remove_file(directory / "lock.mdb");
+}
+
+[[noreturn]] void refuse_missing(const fs::path& directory, bool something_was) {
+  const auto name = (directory / data_file_name).string();
+  if (fs::exists(directory / unfinished_copy_name))
+    throw storage_error(storage_errc::corrupt,
+                        "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
+  if (!something_was) refuse_nothing(directory);
+  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + what_to_do + ".");
+}
+
+// Whether the data file is to be made. The directory is locked by the caller.
+//
+// Problem: LMDB makes a file that is missing or has no bytes, so a store that was lost or cut to nothing would come up as an empty one.
+// Solution: a new one is made only where nothing was, and the directory says so before it is (storage/directory/data_directory.hpp).
+// Where it was begun to be made and never relied upon, what is left of that goes.
+bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
+  const auto file = directory / data_file_name;
+  const auto contents = read_contents(directory);
+  if (contents && contents->several)
+    refuse_format("the data directory " + directory.string() +
+                  " holds several systems, each in a directory of its own; give the one of a system with --data, or serve "
+                  "them with --all");
+  const auto bytes = size_of(file);
+  if (contents && contents->state == directory_state::being_restored && !options.to_restore)
+    refuse_format("the data in " + directory.string() + " was being restored, and that was not finished; run 'crema restore' again");
+  if (contents && contents->state != directory_state::whole) {
+    if (options.read_only)
+      refuse_format("the data in " + directory.string() + " was not made to its end and holds nothing; give the right directory");
+    remove_what_was_begun(directory, bytes.value_or(0));
+    return true;
+  }
+  if (!bytes) {
+    const bool something_was = contents || fs::exists(directory / "lock.mdb");
+    if (options.read_only || options.must_exist || something_was || fs::exists(directory / unfinished_copy_name))
+      refuse_missing(directory, something_was);
+    return true;
+  }
+  if (*bytes == 0)
+    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: what was in it is lost" + what_to_do + ".");
+  return false;
+}
+
 // To read, it has to be there; to write, it is made.
 const fs::path& prepared(const fs::path& directory, const lmdb_options& options) {
-  if (options.read_only || options.must_exist)
-    require_directory(directory);
-  else
+  if (!options.read_only && !options.must_exist)
     make_private_directories(directory);
+  else if (!fs::is_directory(directory))
+    refuse_nothing(directory);
   return directory;
 }
 
 std::uint64_t pages_of(const MDB_stat& s) { return s.ms_branch_pages + s.ms_leaf_pages + s.ms_overflow_pages; }
 
-std::uint64_t whole_pages(std::uint64_t bytes) {
-  const auto page = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  return (bytes + page - 1) / page * page;
+// How many pages with this number or a higher one are in LMDB's list of pages that nothing uses.
+std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
+  constexpr MDB_dbi free_table = 0;  // LMDB's own, as its tools open it
+  MDB_cursor* opened = nullptr;
+  check(mdb_cursor_open(reader, free_table, &opened), "read the free pages");
+  const std::unique_ptr<MDB_cursor, process::freed<mdb_cursor_close>> at(opened);
+  MDB_val key{}, list{};  // a list is a count and so many page numbers, in the machine's own words
+  const auto word = [&](std::size_t i) {
+    std::size_t w = 0;
+    std::memcpy(&w, static_cast<const char*>(list.mv_data) + i * sizeof(w), sizeof(w));
+    return w;
+  };
+  std::uint64_t n = 0;
+  int rc = 0;
+  while ((rc = mdb_cursor_get(at.get(), &key, &list, MDB_NEXT)) == 0)
+    for (std::size_t i = 1; i < list.mv_size / sizeof(std::size_t) && i <= word(0); ++i) n += word(i) >= first ? 1 : 0;
+  if (rc != MDB_NOTFOUND) check(rc, "read the free pages");
+  return n;
 }
 
 // LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
@@ -51,57 +130,43 @@ void assertion_failed(MDB_env*, const char* text) {
 environment::environment(const fs::path& directory, const lmdb_options& options)
     : directory_(prepared(directory, options)),
       options_(options),
-      lock_(directory_, options.read_only ? directory_use::read : directory_use::write),
-      found_(find_data_file(directory_, options)) {
-  try {
-    directory_file_ = open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory_file_ < 0) check(errno, "open the data directory");
-    if (found_ == data_file::to_be_made)
-      write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_made, {}});
-    open_env();
-    if (found_ == data_file::to_be_made)
-      make_tables();
-    else
-      open_what_is_there();
-    if (!options_.read_only) sync_path(directory_);
-  } catch (...) {
-    ahead_.reset();
-    if (env_ != nullptr) mdb_env_close(env_);
-    if (directory_file_ >= 0) close(directory_file_);
-    throw;
-  }
+      lock_(directory_, options.read_only ? directory_use::read : directory_use::write) {
+  const bool is_new = needs_new_file(directory_, options);
+  directory_file_.reset(open_private(directory_, O_RDONLY | O_DIRECTORY));
+  if (directory_file_.get() < 0) check(errno, "open the data directory");
+  if (is_new) write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_made, {}});
+  open_env();
+  is_new ? make_tables() : open_what_is_there();
+  if (!options_.read_only) sync_path(directory_);
 }
 
 environment::~environment() {
   for (auto* reader : idle_) mdb_txn_abort(reader);
   mark_closed();
-  ahead_.reset();
-  mdb_env_close(env_);
-  close(directory_file_);
 }
 
 void environment::open_env() {
-  check(mdb_env_create(&env_), "set up LMDB");
-  check(mdb_env_set_assert(env_, assertion_failed), "set up LMDB");
-  check(mdb_env_set_mapsize(env_, whole_pages(options_.map_bytes_max)), "set the store's largest size");
-  check(mdb_env_set_maxreaders(env_, options_.readers_max), "set the number of readers");
-  check(mdb_env_set_maxdbs(env_, table_count), "set the number of tables");
-  // Who only reads needs no lock file: the directory's lock keeps writers out.
+  env_ = create_env("set up LMDB");
+  check(mdb_env_set_assert(env_.get(), assertion_failed), "set up LMDB");
+  check(mdb_env_set_mapsize(env_.get(), whole_pages(options_.map_bytes_max)), "set the store's largest size");
+  check(mdb_env_set_maxreaders(env_.get(), options_.readers_max), "set the number of readers");
+  check(mdb_env_set_maxdbs(env_.get(), table_count), "set the number of tables");
+  // A reader needs no lock file: the directory's lock keeps writers out.
   const unsigned flags = MDB_NOTLS | (options_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0U);
-  check(mdb_env_open(env_, directory_.c_str(), flags, private_file_mode), "open the store");
+  check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
   MDB_envinfo info{};
   MDB_stat stat{};
-  check(mdb_env_stat(env_, &stat), "read the store's size");
-  check(mdb_env_get_fd(env_, &file_), "read the store's size");
+  check(mdb_env_stat(env_.get(), &stat), "read the store's size");
+  check(mdb_env_get_fd(env_.get(), &file_), "read the store's size");
   page_bytes_ = stat.ms_psize;
   if (!options_.read_only) widen_map();
-  check(mdb_env_info(env_, &info), "read the store's size");
+  check(mdb_env_info(env_.get(), &info), "read the store's size");
   const preallocation::limits none{0, 0, 0};
   ahead_.emplace(file_,
                  options_.read_only ? none : preallocation::limits{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize});
-  if (file_bytes() < used_bytes()) zeros_.emplace(file_, used_bytes());
+  if (length_of(file_) < used_bytes()) zeros_.emplace(file_, used_bytes());
   int dead = 0;
-  check(mdb_reader_check(env_, &dead), "clear stale readers");
+  check(mdb_reader_check(env_.get(), &dead), "clear stale readers");
 }
 
 // The limit is for what is new: what is under way has its reserve beyond what is used, also where the limit is reached or was lowered.
@@ -109,7 +174,7 @@ void environment::open_env() {
 void environment::widen_map() {
   map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
   near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
-  if (near_limit_) check(mdb_env_set_mapsize(env_, whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's largest size");
+  if (near_limit_) check(mdb_env_set_mapsize(env_.get(), whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's largest size");
 }
 
 shortage environment::short_of() const noexcept {
@@ -124,48 +189,26 @@ void environment::make_room() noexcept {
 }
 
 void environment::make_tables() {
-  MDB_txn* txn = nullptr;
-  check(mdb_txn_begin(env_, nullptr, 0, &txn), "make the tables");
-  check(mdb_dbi_open(txn, nullptr, 0, &list_of_tables_), "make the tables");
-  for (std::size_t i = 0; i < table_count; ++i) {
-    const std::string name(name_of(static_cast<table>(i)));
-    if (const int rc = mdb_dbi_open(txn, name.c_str(), MDB_CREATE, &tables_[i]); rc != 0) {
-      mdb_txn_abort(txn);
-      check(rc, "make the tables");
-    }
-  }
-  check(mdb_txn_commit(txn), "make the tables");
+  auto txn = begin_txn(env_.get(), 0, "make the tables");
+  check(mdb_dbi_open(txn.get(), nullptr, 0, &list_of_tables_), "make the tables");
+  for (std::size_t i = 0; i < table_count; ++i)
+    check(mdb_dbi_open(txn.get(), std::string(name_of(static_cast<table>(i))).c_str(), MDB_CREATE, &tables_[i]), "make the tables");
+  check(mdb_txn_commit(txn.release()), "make the tables");
 }
 
 void environment::open_what_is_there() {
   noted_whole_ = read_contents(directory_).has_value();
-  MDB_txn* reader = nullptr;
-  check(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader), "open the tables");
-  try {
-    open_tables(reader);
-    judge(reader);
-  } catch (...) {
-    mdb_txn_abort(reader);
-    throw;
-  }
-  check(mdb_txn_commit(reader), "open the tables");
+  auto reader = begin_txn(env_.get(), MDB_RDONLY, "open the tables");
+  open_tables(reader.get());
+  judge(reader.get());
+  check(mdb_txn_commit(reader.release()), "open the tables");
   if (zeros_ && !options_.read_only && !in_doubt_) zeros_->become_real();
 }
 
-namespace {
-
-std::optional<std::string_view> note_in(MDB_txn* reader, MDB_dbi list_of_tables, std::string_view name) {
-  MDB_val key{name.size(), const_cast<char*>(name.data())}, value{};
-  if (mdb_get(reader, list_of_tables, &key, &value) != 0) return std::nullopt;
-  return std::string_view(static_cast<const char*>(value.mv_data), value.mv_size);
-}
-
-}  // namespace
-
-tree environment::tree_of(MDB_txn* reader, table t) const {
-  const auto note = note_in(reader, list_of_tables_, name_of(t));
-  if (!note || note->size() != tree_bytes) throw storage_error(storage_errc::corrupt, "The list of tables is damaged; restore a backup.");
-  return tree_at(*note, 0);
+std::optional<std::string_view> environment::note_of(MDB_txn* reader, std::string_view name) const {
+  MDB_val key = to_val(name), value{};
+  if (mdb_get(reader, list_of_tables_, &key, &value) != 0) return std::nullopt;
+  return to_view(value);
 }
 
 // All were made by one commit, and what counts as whole has had another one: where one is missing, or all are empty, this is not that file.
@@ -176,7 +219,7 @@ void environment::open_tables(MDB_txn* reader) {
     const std::string name(name_of(static_cast<table>(i)));
     MDB_stat stat{};
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
-    if (rc != 0 && note_in(reader, list_of_tables_, "deferred"))  // until format 7 it was in the place of `applied`
+    if (rc != 0 && note_of(reader, "deferred"))  // until format 7 it was in the place of `applied`
       throw storage_error(storage_errc::format, "The data in " + directory_.string() +
                                                     " has format 7 or an older one; use the crema that wrote it, or begin anew in another "
                                                     "--data directory.");
@@ -188,7 +231,7 @@ void environment::open_tables(MDB_txn* reader) {
 }
 
 void environment::judge(MDB_txn* reader) {
-  if (options_.read_only) return;  // who reads finds out
+  if (options_.read_only) return;  // damage shows when it is read
   const auto mark = read_mark(reader);
   const bool cut = is_cut_short(reader);
   if (cut && mark && !mark->open) refuse_torn("it ends before what is in it");
@@ -197,8 +240,8 @@ void environment::judge(MDB_txn* reader) {
 
 // A sound file may end before its last page: pages taken and given back by one transaction are never written, but they are noted as free.
 bool environment::is_cut_short(MDB_txn* reader) const {
-  if (file_bytes() >= used_bytes()) return false;
-  const auto first = file_bytes() / page_bytes_, missing = used_bytes() / page_bytes_ - first;
+  if (length_of(file_) >= used_bytes()) return false;
+  const auto first = length_of(file_) / page_bytes_, missing = used_bytes() / page_bytes_ - first;
   try {
     return free_pages_from(reader, first) != missing;
   } catch (const storage_error&) { return true; }  // the list of free pages is among what is missing
@@ -232,7 +275,7 @@ MDB_txn* environment::take_reader() {
     }
   }
   if (reader == nullptr) {
-    check(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader), "take a snapshot");
+    check(mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader), "take a snapshot");
     const std::lock_guard guard(mutex_);
     idle_.reserve(++readers_made_);
   } else if (const int rc = mdb_txn_renew(reader); rc != 0) {
@@ -259,8 +302,7 @@ MDB_txn* environment::begin_write() {
     throw storage_error(
         storage_errc::io,
         "An earlier write to the store failed, so what is on disk is not known; restart crema: it recovers from what is there.");
-  MDB_txn* writer = nullptr;
-  check(mdb_txn_begin(env_, nullptr, 0, &writer), "begin to write");
+  auto* const writer = begin_txn(env_.get(), 0, "begin to write").release();
   writing_ = std::this_thread::get_id();
   return writer;
 }
@@ -296,7 +338,7 @@ void environment::commit(MDB_txn* writer, bool changed) {
 // Once it could not write its meta page, for whatever reason, LMDB lets nobody read or write any more.
 bool environment::has_ended() const noexcept {
   MDB_txn* reader = nullptr;
-  const int rc = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader);
+  const int rc = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader);
   if (rc == 0) mdb_txn_abort(reader);
   return rc == MDB_PANIC;
 }
@@ -316,7 +358,7 @@ void environment::note_whole() try {
 void environment::mark_closed() noexcept {
   if (!marked_open_ || broken_) return;
   MDB_txn* writer = nullptr;
-  if (mdb_txn_begin(env_, nullptr, 0, &writer) != 0) return;
+  if (mdb_txn_begin(env_.get(), nullptr, 0, &writer) != 0) return;
   try {
     write_mark(writer, {false, identity_of(file_)});
   } catch (const storage_error&) {
@@ -334,21 +376,15 @@ void environment::abort(MDB_txn* writer) noexcept {
 // Where the used part of the file ends. A page that became free inside it counts as used: it has its block.
 std::uint64_t environment::used_bytes() const noexcept {
   MDB_envinfo info{};
-  mdb_env_info(env_, &info);
+  mdb_env_info(env_.get(), &info);
   return (info.me_last_pgno + 1) * page_bytes_;
-}
-
-std::uint64_t environment::file_bytes() const {
-  struct stat found {};
-  if (fstat(file_, &found) != 0) check(errno, "look at the data file");
-  return static_cast<std::uint64_t>(found.st_size);
 }
 
 // Into blocks that are reserved a commit may go whatever the disk has left; one that begins there and ends beyond takes its rest from
 // the reserve. Asking the disk takes about half a microsecond, against hundreds for the commit itself.
 void environment::require_disk_space() const {
   if (options_.reserve_bytes == 0 || ahead_->bytes_ahead(used_bytes()) > 0) return;
-  if (const auto available = disk_bytes_free(directory_file_); available < options_.reserve_bytes)
+  if (const auto available = disk_bytes_free(directory_file_.get()); available < options_.reserve_bytes)
     throw storage_error(storage_errc::full, "Only " + std::to_string(available >> 20U) + " MiB are free on the disk of " +
                                                 directory_.string() + ", less than the reserve of " +
                                                 std::to_string(options_.reserve_bytes >> 20U) + " MiB; make room on it.");
@@ -356,13 +392,13 @@ void environment::require_disk_space() const {
 
 void environment::copy_to(const fs::path& directory, const std::stop_token& stop) {
   make_empty_directory(directory);
-  copy_data_file(env_, directory, {usage().bytes_used, options_.reserve_bytes + options_.preallocate_bytes, stop});
+  copy_data_file(env_.get(), directory, {usage().bytes_used, options_.reserve_bytes + options_.preallocate_bytes, stop});
 }
 
 store_usage environment::usage() {
   MDB_envinfo info{};
   MDB_stat stat{};
-  check(mdb_env_info(env_, &info), "read the store's size");
+  check(mdb_env_info(env_.get(), &info), "read the store's size");
   auto* reader = take_reader();
   std::uint64_t pages = 2;  // the two meta pages
   int rc = 0;
@@ -373,7 +409,7 @@ store_usage environment::usage() {
   give_back_reader(reader);
   check(rc, "read the store's size");
   const auto file_bytes = (info.me_last_pgno + 1) * stat.ms_psize;
-  const auto available = disk_bytes_free(directory_file_);
+  const auto available = disk_bytes_free(directory_file_.get());
   const auto room = ahead_->bytes_ahead(file_bytes) + (available > options_.reserve_bytes ? available - options_.reserve_bytes : 0);
   const auto growable = file_bytes + room;
   return {pages * stat.ms_psize, std::min(options_.map_bytes_max, growable),

@@ -13,16 +13,13 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/data_file.hpp"
-#include "storage/lmdb/file_map.hpp"
 #include "storage/lmdb/lmdb_store.hpp"
-#include "storage/lmdb/opening_mark.hpp"
-#include "storage/lmdb/pages.hpp"
-#include "storage/lmdb/preallocation.hpp"
 
 namespace crema::storage {
 
@@ -30,8 +27,6 @@ class environment {
  public:
   environment(const std::filesystem::path& directory, const lmdb_options& options);
   ~environment();
-  environment(const environment&) = delete;
-  environment& operator=(const environment&) = delete;
 
   MDB_dbi dbi(table t) const noexcept { return tables_[static_cast<std::size_t>(t)]; }
 
@@ -39,8 +34,8 @@ class environment {
   MDB_txn* take_reader();
   void give_back_reader(MDB_txn* reader) noexcept;
 
-  /// What LMDB notes of a table, as a reader sees it; for who reads its pages from the file, which the reader keeps as they are.
-  tree tree_of(MDB_txn* reader, table t) const;
+  /// What LMDB's list of tables has under this name, as the reader sees it. Of a table: where its pages are.
+  std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
   int file() const noexcept { return file_; }
   std::size_t page_bytes() const noexcept { return page_bytes_; }
 
@@ -70,7 +65,6 @@ class environment {
   [[noreturn]] void refuse_torn(const std::string& why) const;
   bool is_cut_short(MDB_txn* reader) const;
   std::uint64_t used_bytes() const noexcept;
-  std::uint64_t file_bytes() const;
   void require_disk_space() const;
   bool has_ended() const noexcept;
   void mark_closed() noexcept;
@@ -79,14 +73,13 @@ class environment {
   std::filesystem::path directory_;
   lmdb_options options_;
   directory_lock lock_;
-  data_file found_;
-  int directory_file_ = -1;
-  MDB_env* env_ = nullptr;
+  file_descriptor directory_file_;
+  owned_env env_;
   mdb_filehandle_t file_ = -1;
   std::optional<zeros_behind_end> zeros_;
   std::uint64_t page_bytes_ = 0;
   std::uint64_t map_reserve_bytes_ = 0;
-  std::optional<preallocation> ahead_;
+  std::optional<preallocation> ahead_;  // behind env_: it ends while the file is open
   MDB_dbi list_of_tables_ = 0;
   std::array<MDB_dbi, table_count> tables_{};
 

@@ -8,17 +8,13 @@
 #include <vector>
 
 #include "storage/lmdb/checked_value.hpp"
+#include "storage/lmdb/data_file.hpp"
 #include "storage/lmdb/environment.hpp"
-#include "storage/lmdb/lmdb_error.hpp"
-#include "storage/lmdb/page_scrub.hpp"
+#include "storage/lmdb/page_check.hpp"
 
 namespace crema::storage {
 
 namespace {
-
-// LMDB takes void* for what it only reads.
-MDB_val to_val(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
-std::string_view to_view(const MDB_val& v) { return {static_cast<const char*>(v.mv_data), v.mv_size}; }
 
 std::uint64_t count_in(MDB_txn* txn, MDB_dbi dbi) {
   MDB_stat stat{};
@@ -107,7 +103,7 @@ struct open_cursors {
   std::vector<writing_cursor*> all;
 };
 
-// Keeps copies of where it stands (the value unchecked: who only erases need not be able to read), so that scanning and changing go
+// Keeps copies of where it stands (the value unchecked: a value that is only erased need not be readable), so that scanning and changing go
 // together: after a change it finds its place again by key.
 class writing_cursor final : public lmdb_cursor {
  public:
@@ -167,7 +163,7 @@ class lmdb_snapshot final : public snapshot {
   std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(txn_, env_, t, key); }
   std::unique_ptr<cursor> open(table t) const override { return std::make_unique<lmdb_cursor>(txn_, env_, t); }
   std::uint64_t count(table t) const override { return count_in(txn_, env_.dbi(t)); }
-  tree tree_of(table t) const { return env_.tree_of(txn_, t); }
+  std::optional<std::string_view> tree_of(table t) const { return env_.note_of(txn_, name_of(t)); }
 
  private:
   environment& env_;

@@ -5,19 +5,94 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "storage/directory/data_directory.hpp"
-#include "storage/lmdb/lmdb_error.hpp"
-#include "storage/lmdb/pages.hpp"
+#include "storage/directory/durable_file.hpp"
+#include "storage/lmdb/checked_value.hpp"
+#include "storage/lmdb/data_file.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 
 namespace {
+
+// The parts of an LMDB file: see its mdb.c, MDB_page, MDB_node, MDB_db. Nothing here reads beyond what it is given.
+constexpr std::size_t header_bytes = 16, tree_bytes = 48, node_bytes = 8, key_bytes_max = 511;
+constexpr std::uint16_t branch_page = 0x01, leaf_page = 0x02, overflow_page = 0x04, meta_page = 0x08, kinds = 0x6F;
+constexpr std::uint16_t big_data = 0x01, sub_data = 0x02;  // of a leaf page's node
+constexpr std::uint64_t no_page = ~std::uint64_t{0};
+
+template <class Int>
+Int number_at(std::string_view bytes, std::size_t at) {
+  Int n;
+  std::memcpy(&n, bytes.data() + at, sizeof n);
+  return n;
+}
+
+struct tree {
+  std::uint16_t flags = 0, depth = 0;
+  std::uint64_t branch_pages = 0, leaf_pages = 0, overflow_pages = 0, entries = 0, root = no_page;
+};
+
+tree tree_at(std::string_view bytes, std::size_t at) {
+  const auto word = [&](std::size_t offset) { return number_at<std::uint64_t>(bytes, at + offset); };
+  return {
+      number_at<std::uint16_t>(bytes, at + 4), number_at<std::uint16_t>(bytes, at + 6), word(8), word(16), word(24), word(32), word(40)};
+}
+
+// Whether the page says of itself that it is this one, and of this kind.
+bool is_page(std::string_view page, std::uint64_t number, std::uint16_t kind) {
+  return number_at<std::uint64_t>(page, 0) == number && (number_at<std::uint16_t>(page, 10) & kinds) == kind;
+}
+
+// How many nodes the page says it has; nothing where that cannot be.
+std::optional<std::size_t> nodes_of(std::string_view page) {
+  const auto lower = number_at<std::uint16_t>(page, 12), upper = number_at<std::uint16_t>(page, 14);
+  if (lower <= header_bytes || lower % 2 != 0 || lower > upper || upper > page.size()) return std::nullopt;
+  return (lower - header_bytes) / 2;
+}
+
+// A node of a page: what it says of itself, within the page.
+struct node {
+  std::string_view key;
+  std::uint64_t child = 0;  ///< of a branch page
+  std::uint16_t flags = 0;  ///< of a leaf page
+  std::uint32_t data_size = 0;
+  std::string_view data;  ///< of a leaf page: in the page; where it is big, the number of its page
+};
+
+// Nothing where it reaches beyond the page.
+std::optional<node> node_at(std::string_view page, std::size_t i, bool leaf) {
+  const std::size_t at = number_at<std::uint16_t>(page, header_bytes + 2 * i);
+  if (at < number_at<std::uint16_t>(page, 14) || at + node_bytes > page.size()) return std::nullopt;
+  const std::uint64_t low = number_at<std::uint16_t>(page, at), high = number_at<std::uint16_t>(page, at + 2);
+  const std::size_t key_size = number_at<std::uint16_t>(page, at + 6);
+  if (key_size > key_bytes_max || at + node_bytes + key_size > page.size()) return std::nullopt;
+  node n;
+  n.flags = number_at<std::uint16_t>(page, at + 4);
+  n.key = page.substr(at + node_bytes, key_size);
+  n.child = low | high << 16U | static_cast<std::uint64_t>(n.flags) << 32U;
+  if (!leaf) return n;
+  n.data_size = static_cast<std::uint32_t>(low | high << 16U);
+  const std::size_t here = (n.flags & big_data) != 0 ? sizeof(std::uint64_t) : n.data_size;
+  if (at + node_bytes + key_size + here > page.size()) return std::nullopt;
+  n.data = page.substr(at + node_bytes + key_size, here);
+  return n;
+}
+
+// How many pages a value takes that does not lie in its leaf page.
+std::uint64_t pages_for(std::uint32_t data_size, std::size_t page_bytes) { return (header_bytes - 1 + data_size) / page_bytes + 1; }
+
+// False: the disk cannot read it, or the file ends before.
+bool read_file(int file, std::uint64_t at, std::size_t bytes, std::string& into) {
+  return read_at(file, at, bytes, into) && into.size() == bytes;
+}
 
 // Of the two meta pages: see LMDB's mdb.c, MDB_meta.
 constexpr std::size_t meta_bytes = 136;
@@ -31,25 +106,6 @@ struct meta {
   std::uint64_t last_page = 0, transaction = 0;
 };
 
-class opened_file {
- public:
-  explicit opened_file(const std::filesystem::path& path) : file_(open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-    if (file_ < 0) check(errno, "open the data file");
-    const auto end = lseek(file_, 0, SEEK_END);
-    size_ = end < 0 ? 0 : static_cast<std::uint64_t>(end);
-  }
-  ~opened_file() { close(file_); }
-  opened_file(const opened_file&) = delete;
-  opened_file& operator=(const opened_file&) = delete;
-
-  std::uint64_t size() const noexcept { return size_; }
-  bool read(std::uint64_t at, std::size_t bytes, std::string& into) const { return read_file(file_, at, bytes, into); }
-
- private:
-  int file_;
-  std::uint64_t size_ = 0;
-};
-
 // LMDB's keys: bytes, or in the list of free pages numbers of transactions.
 bool is_less(bool numbers, std::string_view a, std::string_view b) {
   if (!numbers) return a < b;
@@ -58,11 +114,14 @@ bool is_less(bool numbers, std::string_view a, std::string_view b) {
 
 class checker {
  public:
-  explicit checker(const std::filesystem::path& path) : file_(path) {}
+  explicit checker(const std::filesystem::path& path) : file_(open_private(path, O_RDONLY)) {
+    if (file_.get() < 0) check(errno, "open the data file");
+  }
 
   page_report run() {
+    const auto file_bytes = static_cast<std::size_t>(std::max<off_t>(lseek(file_.get(), 0, SEEK_END), 0));
     meta_ = newest_meta();
-    used_.resize(static_cast<std::size_t>(file_.size() / meta_.page_bytes));
+    used_.resize(file_bytes / meta_.page_bytes);
     walk_tables();
     walk_free_pages();
     return std::move(report_);
@@ -93,17 +152,12 @@ class checker {
 
   std::optional<meta> meta_at(std::uint64_t at) const {
     std::string bytes;
-    if (!file_.read(at, header_bytes + meta_bytes, bytes)) return std::nullopt;
+    if (!read_file(file_.get(), at, header_bytes + meta_bytes, bytes)) return std::nullopt;
     if ((number_at<std::uint16_t>(bytes, 10) & meta_page) == 0 || number_at<std::uint32_t>(bytes, 16) != lmdb_magic ||
         number_at<std::uint32_t>(bytes, 20) != lmdb_version)
       return std::nullopt;
-    meta m;
-    m.page_bytes = number_at<std::uint32_t>(bytes, 40);
-    m.free_pages = tree_at(bytes, 40);
-    m.tables = tree_at(bytes, 40 + tree_bytes);
-    m.last_page = number_at<std::uint64_t>(bytes, 40 + 2 * tree_bytes);
-    m.transaction = number_at<std::uint64_t>(bytes, 48 + 2 * tree_bytes);
-    return m;
+    return meta{number_at<std::uint32_t>(bytes, 40), tree_at(bytes, 40), tree_at(bytes, 40 + tree_bytes),
+                number_at<std::uint64_t>(bytes, 40 + 2 * tree_bytes), number_at<std::uint64_t>(bytes, 48 + 2 * tree_bytes)};
   }
   meta newest_meta() const {
     const auto is_size = [](std::size_t n) { return n >= 512 && n <= 65536 && (n & (n - 1)) == 0; };
@@ -121,7 +175,8 @@ class checker {
   // Reads a page that nothing has led to yet. False: it is a fault, which has been told.
   bool take_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!claim(w, page)) return false;
-    if (!file_.read(page * meta_.page_bytes, meta_.page_bytes, into)) return fault(w, page, "cannot be read from the disk"), false;
+    if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into))
+      return fault(w, page, "cannot be read from the disk"), false;
     if (!is_page(into, page, kind)) return fault(w, page, "is not what the tree leads to: it was overwritten, or never written"), false;
     return true;
   }
@@ -206,7 +261,7 @@ class checker {
     w.found.overflow_pages += has;
     for (std::uint64_t i = 1; i < has; ++i) {
       if (!claim(w, first + i)) return false;
-      if (!file_.read((first + i) * meta_.page_bytes, meta_.page_bytes, head))
+      if (!read_file(file_.get(), (first + i) * meta_.page_bytes, meta_.page_bytes, head))
         return fault(w, first + i, "cannot be read from the disk"), false;
     }
     return true;
@@ -250,7 +305,7 @@ class checker {
     std::string bytes;
     const auto piece_from = [&](std::uint64_t at) -> std::string_view {
       if (!big) return n.data.substr(static_cast<std::size_t>(at));
-      return file_.read(begin + at, std::min<std::size_t>(list_piece, n.data_size - at), bytes) ? bytes : std::string_view{};
+      return read_file(file_.get(), begin + at, std::min<std::size_t>(list_piece, n.data_size - at), bytes) ? bytes : std::string_view{};
     };
     std::uint64_t end = number;  // known once the count is
     for (std::uint64_t at = 0; at < end;) {
@@ -273,7 +328,7 @@ class checker {
 
   static constexpr const char* tables_name = "the list of tables";
 
-  const opened_file file_;
+  const file_descriptor file_;
   meta meta_;
   std::vector<bool> used_;
   page_report report_;
@@ -288,6 +343,116 @@ bool can_begin(const page_report& pages) {
 // must lie in a sound block, too.
 std::uint64_t last_before_damage(const page_report& pages) {
   return can_begin(pages) && pages.journal_sound_to > 1 ? pages.journal_sound_to - 1 : 0;
+}
+
+class table_scrub {
+ public:
+  table_scrub(const pages_of_snapshot& pages, table t, scrubbed& found) : pages_(pages), table_(t), found_(found) {}
+
+  /// Looks at the leaf page that has the keys from `from` on, and moves it to where they end. False: the table ends there.
+  bool next_leaf(std::string& from) {
+    const auto note = pages_.tree_of(table_);
+    if (!note || note->size() != tree_bytes) throw storage_error(storage_errc::corrupt, "The list of tables is damaged; restore a backup.");
+    const auto of = tree_at(*note, 0);
+    if (of.root == no_page) return false;
+    range keys;
+    std::optional<std::uint64_t> page = of.root;
+    for (std::size_t depth = 1; page && depth < of.depth; ++depth) page = step_down(*page, from, keys);
+    if (page) look_at_leaf(*page, from, keys);
+    if (keys.to) from = *keys.to;
+    return keys.to.has_value();
+  }
+
+ private:
+  // Of what lies below a page: from the first on, and before the second. None: to the table's end.
+  struct range {
+    std::string from;
+    std::optional<std::string> to;
+    bool has(std::string_view key) const { return from <= key && (!to || key < *to); }
+  };
+
+  void damaged(const std::string& what, const char* why) {
+    found_.damaged.push_back(say_damaged(table_, what + " in '" + std::string(name_of(table_)) + "'", why));
+  }
+  static std::string number(std::uint64_t page) { return "page " + std::to_string(page); }
+
+  // Its nodes; nothing where the page is damaged, which is told.
+  std::optional<std::size_t> read_page(std::uint64_t page, std::uint16_t kind, std::string& into) {
+    if (!read_file(pages_.file, page * pages_.page_bytes, pages_.page_bytes, into))
+      return damaged(number(page), "it cannot be read from the disk"), std::nullopt;
+    if (!is_page(into, page, kind)) return damaged(number(page), "it was overwritten, or never written"), std::nullopt;
+    const auto count = nodes_of(into);
+    if (!count) damaged(number(page), "its header makes no sense");
+    return count;
+  }
+
+  // To the page below that has `key`. Nothing has a checksum there, but all keys have their order: where one is not in its place, others
+  // would be passed over in silence.
+  std::optional<std::uint64_t> step_down(std::uint64_t page, std::string_view key, range& keys) {
+    std::string bytes;
+    const auto count = read_page(page, branch_page, bytes);
+    if (!count) return std::nullopt;
+    std::vector<node> below;
+    for (std::size_t i = 0; i < *count; ++i) {
+      const auto n = node_at(bytes, i, false);
+      const bool fits = n && (i == 0 || (keys.has(n->key) && (i == 1 || below.back().key < n->key)));  // the first one's key says nothing
+      if (!fits) return damaged(number(page), "its keys are spoilt or out of order"), std::nullopt;
+      below.push_back(*n);
+    }
+    const auto behind = std::upper_bound(below.begin() + 1, below.end(), key, [](std::string_view k, const node& n) { return k < n.key; });
+    if (behind != below.end()) keys.to = behind->key;
+    if (behind - below.begin() > 1) keys.from = (behind - 1)->key;
+    return (behind - 1)->child;
+  }
+
+  void look_at_leaf(std::uint64_t page, std::string_view from, const range& keys) {
+    std::string bytes;
+    found_.bytes += pages_.page_bytes;
+    const auto count = read_page(page, leaf_page, bytes);
+    for (std::size_t i = 0; i < count.value_or(0); ++i) {
+      const auto n = node_at(bytes, i, true);
+      // What was in another page at the last look, and has been looked at there.
+      if (n && keys.from < from && n->key < from) continue;
+      if (!n || (n->flags & ~big_data) != 0)
+        damaged("entry " + std::to_string(i) + " of " + number(page), "its header makes no sense");
+      else if (is_sound(*n) && !keys.has(n->key))
+        damaged("entry " + std::to_string(i) + " of " + number(page), "it is not where it would be looked for");
+    }
+  }
+
+  bool is_sound(const node& n) {
+    try {
+      std::string with_pages;
+      const bool big = (n.flags & big_data) != 0;
+      if (big && !read_big(n, with_pages)) return false;
+      (void)checked_value(table_, n.key, big ? std::string_view(with_pages).substr(header_bytes) : n.data);
+      return true;
+    } catch (const storage_error& e) {
+      found_.damaged.emplace_back(e.what());
+      return false;
+    }
+  }
+  // With the head of its first page.
+  bool read_big(const node& n, std::string& into) {
+    const auto page = number_at<std::uint64_t>(n.data, 0), at = page * pages_.page_bytes;
+    if (!read_file(pages_.file, at, header_bytes, into) || !is_page(into, page, overflow_page) ||
+        number_at<std::uint32_t>(into, 12) < pages_for(n.data_size, pages_.page_bytes) ||
+        !read_file(pages_.file, at, header_bytes + n.data_size, into))
+      return damaged(number(page), "it and those behind it are not what a value needs"), false;
+    found_.bytes += n.data_size;
+    return true;
+  }
+
+  const pages_of_snapshot& pages_;
+  const table table_;
+  scrubbed& found_;
+};
+
+// False: it was the last one.
+bool to_next_table(scrub_position& at) {
+  const auto next = static_cast<std::size_t>(at.where) + 1;
+  at = {static_cast<table>(next % table_count), {}};
+  return next < table_count;
 }
 
 }  // namespace
@@ -332,6 +497,18 @@ void require_readable(const std::filesystem::path& backup, const restore_target&
 void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt) {
   const auto pages = check_pages(directory / data_file_name);
   if (!pages.sound()) refuse_what_is_not_whole(doubt, report_of(pages));
+}
+
+scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes) {
+  scrubbed found;
+  while (!found.ended && found.bytes < bytes) {
+    bool more = false;
+    try {
+      more = table_scrub(pages, from.where, found).next_leaf(from.key);
+    } catch (const storage_error& e) { found.damaged.emplace_back(e.what()); }
+    if (!more) found.ended = !to_next_table(from);
+  }
+  return found;
 }
 
 }  // namespace crema::storage

@@ -1,19 +1,22 @@
-// Whether the pages of an LMDB file fit together, looked at without LMDB.
+// Whether the pages of an LMDB file fit together, looked at without LMDB: all at once while nobody writes, or as a scrub.
 //
 // Problem: LMDB trusts its pages. A cut file, a zeroed page or a spoilt number in one leads it behind the file's end, round in circles, or
-// to a failed assertion. Solution: whoever wants to read data that may be damaged looks at the pages first, with bounds on everything:
+// to a failed assertion. Solution: the pages of data that may be damaged are looked at first, with bounds on everything:
 // each page is read by pread. What has no fault here, LMDB can read to its end.
 //
 // Memory: a bit for each page of the file, and a page for each level of a tree, of which there are 32 at most.
 //
-// Reads the file as LMDB 0.9 writes it on a 64-bit machine. Nobody may write to it meanwhile: call it under the directory's lock.
+// Reads the file as LMDB 0.9 writes it on a 64-bit machine.
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "storage/maintenance/maintenance.hpp"
@@ -32,6 +35,7 @@ struct page_report {
   bool is_damaged(table t) const noexcept { return damaged[static_cast<std::size_t>(t)]; }
 };
 
+/// Nobody may write to the file meanwhile: call it under the directory's lock.
 /// Throws storage_error: io (the file cannot be read), format (it is not an LMDB file of this kind).
 page_report check_pages(const std::filesystem::path& data_file);
 
@@ -53,5 +57,20 @@ void require_readable(const std::filesystem::path& backup, const restore_target&
 /// Where the store of `directory` is open, locked, and in doubt (store::doubt): before anything of it is read. Throws storage_error
 /// (corrupt), with the first fault, where its pages are not sound.
 void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt);
+
+/// The file as one snapshot has it, which lives meanwhile.
+struct pages_of_snapshot {
+  int file = -1;
+  std::size_t page_bytes = 0;
+  std::function<std::optional<std::string_view>(table)> tree_of;  ///< what LMDB's list of tables has for it
+};
+
+/// store::scrub of a file that is in use: one leaf page after the other, in the order of the keys, each value against its checksum.
+///
+/// Problem: damage is to be found before somebody needs the value, and LMDB trusts its pages: a walk over all of them by its cursors
+/// comes to each spoilt number, and some of those end the process. It also maps what it reads, which an idle node does not give back.
+/// Solution: pages are read from the file, without LMDB. A page that is damaged costs what lies below it, and the walk goes on where the
+/// page before said that it ends: always behind where it was.
+scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes);
 
 }  // namespace crema::storage

@@ -1,5 +1,5 @@
 // A scrub of a store that is in use: whatever is damaged is told once a round, and what is behind it is looked at, too.
-#include "storage/lmdb/page_scrub.hpp"
+#include "storage/lmdb/page_check.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -144,7 +144,7 @@ TEST_CASE("scrub: given any damage of the file, then a round ends, and what lies
   std::filesystem::copy_file(the_file().directory.path / "contents", d.path / "contents");
   environment sound(d.path, {});
   auto* const reader = sound.take_reader();
-  const auto tree_of = [&](table t) { return sound.tree_of(reader, t); };
+  const auto tree_of = [&](table t) { return sound.note_of(reader, name_of(t)); };
   scrub_position from;
   const auto whole = scrub_pages({sound.file(), page_bytes, tree_of}, from, 1 << 30U);
   CHECK(whole.damaged.empty());
