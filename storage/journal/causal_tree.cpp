@@ -14,23 +14,21 @@ namespace {
 using record_ptr = std::shared_ptr<const journal_record>;
 using caused_by = std::map<std::uint64_t, std::vector<causal_step>>;  // by the sequence of the record whose event made them
 
-// Who belongs to no partition writes into the first: the notifiers, and who takes in what other shards send.
+// Actors that belong to no partition write into the first: the notifiers, and arrivals from other shards.
 constexpr std::uint16_t notifiers_partition = 0, arrivals_partition = 0;
 
 // The bytes of a name within a record's body. Where they do not occur, the record need not be decoded.
-std::string bytes_of(const message_id& id) {
-  std::string out;
-  wire::put_varint(out, id.sequence);
-  wire::put_varint(out, id.index);
-  return out;
-}
 std::string bytes_of(std::uint64_t sequence) {
   std::string out;
   wire::put_varint(out, sequence);
   return out;
 }
+std::string bytes_of(const message_id& id) { return bytes_of(id.sequence) + bytes_of(id.index); }
 
-bool holds(const std::vector<outbox_ref>& refs, const outbox_ref& ref) { return std::find(refs.begin(), refs.end(), ref) != refs.end(); }
+template <class T>
+bool holds(const std::vector<T>& all, const T& one) {
+  return std::find(all.begin(), all.end(), one) != all.end();
+}
 
 // What the readers of all shards share.
 struct search {
@@ -258,24 +256,20 @@ class shard_reader {
   void follow_dead_letter(causal_step& step, const journal_record& r) {
     step.state = step_state::dead;
     if (s_.get(table::deadletters, number_key(r.sequence))) return;
-    const auto removal = find(r.partition, r.sequence, bytes_of(r.sequence), [&](const journal_record& other) {
-      return std::find(other.dead_letters_removed.begin(), other.dead_letters_removed.end(), r.sequence) !=
-             other.dead_letters_removed.end();
-    });
-    step.state = step_state::dropped;
+    const auto removes_it = [&](const journal_record& other) { return holds(other.dead_letters_removed, r.sequence); };
+    const auto removal = find(r.partition, r.sequence, bytes_of(r.sequence), removes_it);
     if (!removal) {
       step.state = step_state::unknown;
-    } else if (removal->messages.empty() && (removal->version > 0 || removal->dead_lettered)) {
-      // A request that was sent again: the record is its own.
+    } else if (!removal->messages.empty()) {
+      step.state = step_state::recorded;
+      step.steps.emplace_back(follow(removal->messages.front(), removal->at)).cause = step_cause::replay;
+    } else if (removal->version > 0 || removal->dead_lettered) {  // a request that was sent again: the record is its own
       step.state = step_state::recorded;
       auto& again = step.steps.emplace_back();
       again.cause = step_cause::replay;
       expand(again, removal);
-    } else if (!removal->messages.empty()) {
-      step.state = step_state::recorded;
-      auto again = follow(removal->messages.front(), removal->at);
-      again.cause = step_cause::replay;
-      step.steps.push_back(std::move(again));
+    } else {
+      step.state = step_state::dropped;
     }
   }
 

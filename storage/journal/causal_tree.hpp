@@ -5,7 +5,7 @@
 // each of the aggregate's own records the tree climbs to where the conversation began, then goes down again from there.
 //
 // A link forward (who consumed this?) is looked for in the journal of the receiving partition, behind the sender's record; a link
-// backward is a look-up. A message to another shard is consumed by who sends it, and found there by its name. So the age of the aggregate
+// backward is a look-up. A message to another shard is consumed by its relay, and found there by its name. So the age of the aggregate
 // does not matter. What bounds the work is `tree_limits`; a tree that met one says so. Belongs to the thread of its snapshot; seconds at
 // the very most, so not for an io thread.
 #pragma once

@@ -173,6 +173,17 @@ void for_each_message(Record& r, Visit visit) {
   if (r.dead_lettered) visit(r.dead_lettered->message);
 }
 
+/// Wherever it names an aggregate.
+template <class Visit>
+void for_each_address(journal_record& r, Visit visit) {
+  for (auto* const a : {&r.subject, &r.correlation}) visit(*a);
+  if (r.held)
+    for (auto* const a : {&r.held->subject, &r.held->correlation}) visit(*a);
+  for_each_message(r, [&](stored_message& m) {
+    for (auto* const a : {&m.to, &m.from, &m.correlation}) visit(*a);
+  });
+}
+
 /// The body of a record: everything but sequence, partition and checksums, which its surroundings say.
 std::string encode_body(const journal_record& r);
 /// Throws decode_error. Sets the refs of the messages.

@@ -149,27 +149,16 @@ bool eraser::erase(value& v, bool is_theirs) const {
   return true;
 }
 
-bool eraser::erase(address& a) const {
-  bool changed = false;
-  for (const auto& p : persons_) changed = replace_in(a.key, p.text, p.instead) || changed;
-  return changed;
-}
-
 bool eraser::erase(journal_record& r) const {
-  const bool is_his = is_theirs(r.subject);
-  bool changed = erase(r.subject);
-  changed = erase(r.correlation) || changed;
-  for (auto& e : r.events) changed = erase(e, is_his) || changed;
-  if (r.held) {
-    changed = erase(r.held->undo, is_his) || changed;
-    changed = erase(r.held->subject) || changed;
-    changed = erase(r.held->correlation) || changed;
-  }
-  for_each_message(r, [&](stored_message& m) {
-    changed = erase(m.payload, is_his || is_theirs(m.from) || is_theirs(m.to)) || changed;
-    for (auto* const a : {&m.to, &m.from, &m.correlation}) changed = erase(*a) || changed;
+  const bool own = is_theirs(r.subject);
+  bool changed = false;
+  for (auto& e : r.events) changed = erase(e, own) || changed;
+  if (r.held) changed = erase(r.held->undo, own) || changed;
+  for_each_message(r, [&](stored_message& m) { changed = erase(m.payload, own || is_theirs(m.from) || is_theirs(m.to)) || changed; });
+  for_each_address(r, [&](address& a) {
+    for (const auto& p : persons_) changed = replace_in(a.key, p.text, p.instead) || changed;
   });
-  // It is made of the whole request: who tries all phone numbers would find the one that fits.
+  // It is made of the whole request: trying all phone numbers would find the one that fits.
   if (changed && r.idempotency) r.idempotency->fingerprint = 0;
   if (changed && r.dead_lettered && r.dead_lettered->idempotency) r.dead_lettered->idempotency->fingerprint = 0;
   return changed;

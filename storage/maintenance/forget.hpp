@@ -22,7 +22,7 @@ class eraser {
   bool has_work() const noexcept { return !persons_.empty(); }
   /// Finds what is theirs. Every record has to be looked at before the first is changed.
   void look(const journal_record& r);
-  /// Throws storage_error (format) where there is nothing of one of them, or a message about him is under way: it would not find its way.
+  /// Throws storage_error (format) where there is nothing of one of them, or a message about one is under way: it would not find its way.
   void require_found() const;
   std::size_t aggregates() const noexcept { return theirs_.size(); }
   /// False: nothing had to be changed.
@@ -44,7 +44,6 @@ class eraser {
   bool look(const value& v);
   bool is_theirs(const address& a) const { return theirs_.contains({a.context, a.id}); }
   bool erase(value& v, bool is_theirs) const;
-  bool erase(address& a) const;
 
   std::vector<person> persons_;
   std::set<aggregate> theirs_;

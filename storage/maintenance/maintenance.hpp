@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,23 +21,18 @@
 
 namespace crema::storage {
 
-// The journals of all shards as one, in the order of their events.
 /// Data as they lie: one store, or one of each shard.
-class data_source : public std::vector<const store*> {
- public:
-  data_source(const store& only) : vector{&only} {}  // NOLINT(google-explicit-constructor)
-  explicit data_source(const std::vector<std::unique_ptr<store>>& shards) {
-    for (const auto& s : shards) push_back(s.get());
+template <class Store>
+struct shard_stores : std::vector<Store*> {
+  shard_stores(Store& only) : std::vector<Store*>{&only} {}  // NOLINT(google-explicit-constructor)
+  explicit shard_stores(const std::vector<std::unique_ptr<store>>& shards) {
+    for (const auto& s : shards) this->push_back(s.get());
   }
 };
-class data_target : public std::vector<store*> {
- public:
-  data_target(store& only) : vector{&only} {}  // NOLINT(google-explicit-constructor)
-  explicit data_target(const std::vector<std::unique_ptr<store>>& shards) {
-    for (const auto& s : shards) push_back(s.get());
-  }
-};
+using data_source = shard_stores<const store>;
+using data_target = shard_stores<store>;
 
+/// The journals of all shards as one, in the order of their events.
 /// Of several shards, those records that all of them have come to: a message is never there without its sender's record.
 class merged_log {
  public:
@@ -51,9 +45,7 @@ class merged_log {
   /// Its body dies with the next call. Throws as journal_reader does.
   std::optional<entry> next();
   /// Of its first event, among those of all shards.
-  std::uint64_t offset_of(const entry& e) const noexcept {
-    return shards_.size() == 1 ? e.raw.sequence : e.raw.sequence * shards_.size() + e.shard;
-  }
+  std::uint64_t offset_of(const entry& e) const noexcept { return e.raw.sequence * shards_.size() + e.shard; }
   /// Behind the last one.
   std::uint64_t end_offset() const noexcept { return end_ * shards_.size(); }
 
@@ -73,6 +65,9 @@ using progress_handler = std::function<void(const std::string& what, std::uint64
 inline constexpr std::uint64_t progress_every = 100000;  ///< records between two calls
 /// One line on standard error each time.
 void progress_to_stderr(const std::string& what, std::uint64_t done);
+
+/// Also of one that a damaged record names, and the system does not have.
+std::string context_name(const system_declaration& system, std::uint16_t context);
 
 struct verify_report {
   std::uint64_t records = 0, events = 0, aggregates = 0, rows = 0, view_rows = 0, index_entries = 0, outbox_entries = 0, timers = 0,
@@ -100,7 +95,7 @@ verify_report verify(const store& s, const system_declaration& system, const pro
 /// Makes all views anew from the journal, then verifies.
 verify_report rebuild_and_verify(store& s, const system_declaration& system, const progress_handler& progress = progress_to_stderr);
 
-/// For who is about to go on from there: where the store has doubts that it is whole (store::doubt), all of it is verified, and accepted
+/// Before a node goes on from there: where the store has doubts that it is whole (store::doubt), all of it is verified, and accepted
 /// where nothing is at fault. Throws storage_error (corrupt) otherwise.
 void check_whole(store& s, const system_declaration& system, const progress_handler& progress = progress_to_stderr);
 
@@ -135,11 +130,10 @@ restore_report plan_restore(const data_source& from, const system_declaration& s
                             const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr);
 
 /// Replays the journal of `from` into the empty `to`, which may have another number of shards (redistribution.hpp), up to a target that
-/// resolve_target gave. A chain that the cut leaves
-/// half-finished is settled at the next start. What follows is another history than what followed in `from`: `new_history` is its id,
-/// random. `forgets` comes new, and takes out what is personal of those whom it has to. Throws storage_error: format (`to` is not empty,
-/// `from` is of another system, there is nothing of somebody who is to be forgotten), corrupt (a record of `from` is damaged), and what a
-/// write throws.
+/// resolve_target gave. A chain that the cut leaves half-finished is undone at the next start. What follows is another history than what
+/// followed in `from`: `new_history` is its id, random. `forgets` comes new, and takes out what is personal of those whom it has to.
+/// Throws storage_error: format (`to` is not empty, `from` is of another system, there is nothing of somebody who is to be forgotten),
+/// corrupt (a record of `from` is damaged), and what a write throws.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
                        const restore_target& resolved, const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr);
 std::string to_text(const restore_report& report);

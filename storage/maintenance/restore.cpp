@@ -1,3 +1,4 @@
+// `restore`: finds up to where, then replays the journal into new data. On the way, records may be respelled, forgotten and redistributed.
 #include <algorithm>
 #include <deque>
 #include <limits>
@@ -12,7 +13,6 @@
 #include "storage/journal/record.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/redistribution.hpp"
-#include "storage/maintenance/respelling.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
@@ -20,27 +20,6 @@
 
 namespace crema::storage {
 
-merged_log::merged_log(const data_source& from) : end_(std::numeric_limits<std::uint64_t>::max()) {
-  for (const auto* const s : from) {
-    one shard{s->read(), nullptr, {}};
-    shard.log = std::make_unique<journal_reader>(*shard.now, 0);
-    end_ = std::min(end_, next_sequence(*shard.now));
-    shards_.push_back(std::move(shard));
-  }
-  for (auto& s : shards_) s.front = s.log->next();
-}
-
-std::optional<merged_log::entry> merged_log::next() {
-  if (given_) shards_[*given_].front = shards_[*given_].log->next();
-  given_.reset();
-  for (shard_id s = 0; s < shards_.size(); ++s) {
-    const auto& front = shards_[s].front;
-    if (front && front->sequence < end_ && (!given_ || front->sequence < shards_[*given_].front->sequence)) given_ = s;
-  }
-  return given_ ? std::optional(entry{*given_, *shards_[*given_].front}) : std::nullopt;
-}
-
-// Up to where to restore: what cannot be meant is refused, and what could mean several places is asked back.
 namespace {
 
 // What is decided at the same time may come to the journal in another order, and a clock is set by a little now and then. Only what is
@@ -48,64 +27,43 @@ namespace {
 constexpr std::int64_t jitter_ms = 1000;
 constexpr std::size_t candidates_shown = 10;
 
-// Where a restore could end: a record, and when it was recorded.
-struct place {
-  std::uint64_t sequence = 0;
-  timestamp at;
-};
+[[noreturn]] void refuse_record(std::uint64_t offset, const std::string& what) {
+  throw storage_error(storage_errc::corrupt, "record " + std::to_string(offset) + " " + what + "; restore up to it with --to " +
+                                                 std::to_string(offset - 1) + ", or from another backup");
+}
 
-std::string text_of(const place& p) { return std::to_string(p.sequence) + " (" + to_iso_text(p.at) + ")"; }
-
-// The ends of what is not later than a time: more than one where the clock was set back behind records that are later.
-class ends_of_time {
- public:
-  explicit ends_of_time(timestamp time) : time_(time) {}
-
-  void take(const place& p) {
-    if (first_.sequence == 0) first_ = p;
-    earliest_ = earliest_.sequence == 0 || p.at < earliest_.at ? p : earliest_;
-    latest_ = latest_.sequence == 0 || latest_.at < p.at ? p : latest_;
-    if (p.at.ms <= time_.ms) {
-      if (!inside_) ends_.push_back(p);
-      inside_ = true;
-      ends_.back() = p;
-    } else if (p.at.ms > time_.ms + jitter_ms) {
-      inside_ = false;
-    }
-  }
-  const std::vector<place>& ends() const noexcept { return ends_; }
-  bool nothing() const noexcept { return first_.sequence == 0; }
-  std::string range() const { return "the records are from " + to_iso_text(earliest_.at) + " to " + to_iso_text(latest_.at); }
-
- private:
-  const timestamp time_;
-  std::vector<place> ends_;
-  bool inside_ = false;
-  place first_, earliest_, latest_;
-};
-
+// What is not later than a time has more than one end where the clock was set back behind records that are later. Then people choose.
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now) {
   const auto types = system.catalog();
-  ends_of_time found(time);
+  std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
+  auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
+  bool inside = false;
   for (merged_log log(from); const auto next = log.next();) {
     const auto& raw = next->raw;
     const auto offset = log.offset_of(*next);
     if (!raw.intact())
-      throw storage_error(storage_errc::corrupt, "record " + std::to_string(offset) + " of partition " + std::to_string(raw.partition) +
-                                                     " is damaged, so what is later cannot be told; restore up to it with --to " +
-                                                     std::to_string(offset - 1) + ", or from another backup");
+      refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so what is later cannot be told");
     const auto record = decode_body(raw.sequence, raw.partition, raw.body, types);
-    found.take({offset + (record.width() - 1) * from.size(), record.at});
+    earliest_ms = std::min(earliest_ms, record.at.ms);
+    latest_ms = std::max(latest_ms, record.at.ms);
+    if (record.at.ms <= time.ms) {
+      if (!std::exchange(inside, true)) ends.emplace_back();
+      ends.back() = {offset + (record.width() - 1) * from.size(), record.at};
+    } else if (record.at.ms > time.ms + jitter_ms) {
+      inside = false;
+    }
   }
   const auto asked = "--to " + to_iso_text(time);
-  if (found.nothing()) refuse_format(asked + ": the journal has no records; leave --to out");
-  if (now.ms < time.ms) refuse_format(asked + " is in the future; " + found.range());
-  if (found.ends().empty()) refuse_format(asked + " is before the first record; " + found.range());
-  if (found.ends().size() == 1) return found.ends().front().sequence;
+  if (latest_ms < earliest_ms) refuse_format(asked + ": the journal has no records; leave --to out");
+  const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
+  if (now.ms < time.ms) refuse_format(asked + " is in the future; " + range);
+  if (ends.empty()) refuse_format(asked + " is before the first record; " + range);
+  if (ends.size() == 1) return ends.front().first;
   std::string list;
-  for (std::size_t i = 0; i < std::min(found.ends().size(), candidates_shown); ++i) list += (i > 0 ? ", " : "") + text_of(found.ends()[i]);
-  if (found.ends().size() > candidates_shown) list += ", and " + std::to_string(found.ends().size() - candidates_shown) + " more";
-  refuse_format(asked + " came " + std::to_string(found.ends().size()) +
+  for (std::size_t i = 0; i < std::min(ends.size(), candidates_shown); ++i)
+    list += (i > 0 ? ", " : "") + std::to_string(ends[i].first) + " (" + to_iso_text(ends[i].second) + ")";
+  if (ends.size() > candidates_shown) list += ", and " + std::to_string(ends.size() - candidates_shown) + " more";
+  refuse_format(asked + " came " + std::to_string(ends.size()) +
                 " times, as the clock was set back in between; choose the last event to keep by its offset: " + list);
 }
 
@@ -123,37 +81,13 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-}  // namespace
-
-restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now) {
-  if (!target.sequence && !target.time) return {};
-  for (const auto* const s : from) check_format(*s->read(), system);
-  if (target.sequence) return {checked_offset(from, *target.sequence), {}};
-  return {end_by_time(from, system, *target.time, now), {}};
-}
-
-std::string to_text(const restore_report& report) {
-  std::string out = std::to_string(report.records) + " records";
-  if (report.records == 0) return out + "\n";
-  out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time) + "\n";
-  for (const auto& [context, records] : report.records_of) {
-    const auto number = std::to_string(records);
-    out.append(number.size() < 12 ? 12 - number.size() : 0, ' ').append(number).append("  of ").append(context).append("\n");
-  }
-  return out;
-}
-
-namespace {
-
 constexpr std::size_t batch_records = 5000;  // written by one transaction; bounds the memory too
 
 void check_empty(const store& to) {
   const auto now = to.read();
   if (being_made(*now) == making::restored)
     refuse_format("the data directory to restore into holds a restore that was not finished; remove it, or choose a new one with --data");
-  for (std::size_t t = 0; t < table_count; ++t)
-    if (static_cast<table>(t) != table::applied && now->count(static_cast<table>(t)) > 0)
-      refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
+  if (!is_empty(*now)) refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
 }
 
 void check_source(const store& from, const system_declaration& system) {
@@ -163,26 +97,90 @@ void check_source(const store& from, const system_declaration& system) {
   check_format(*now, system);
 }
 
-// Follows the chain of checksums of the source.
-class chain_follower {
+// Gives every phone number its canonical spelling. Aggregates whose keys were two spellings of one number become one, under the number of
+// the older (ADR 75). Memory: the keys of all aggregates that have one.
+class respelling {
  public:
-  explicit chain_follower(std::uint16_t partitions) : partitions_(partitions) {}
+  explicit respelling(const system_declaration& system) : system_(system) {}
 
-  void take(const raw_record& r) {
-    if (r.partition >= partitions_)
-      throw storage_error(storage_errc::corrupt, "record " + std::to_string(r.sequence) +
-                                                     " is of a partition that there is not; restore up to it with --to " +
-                                                     std::to_string(r.sequence - 1) + ", or from another backup");
-    if (!r.intact() || r.previous_checksum != last_)
-      throw storage_error(storage_errc::corrupt, "record " + std::to_string(r.sequence) +
-                                                     " is damaged or does not follow the one before it; restore up to it with --to " +
-                                                     std::to_string(r.sequence - 1) + ", or from another backup");
-    last_ = r.checksum;
+  // Every record has to be looked at before the first is changed.
+  void look(const journal_record& r) {
+    for (const auto& e : r.events) look(e, r.subject);
+    for_each_message(r, [this](const stored_message& m) { look(m.payload, m.to); });
+    if (r.events.empty() || r.subject.key.empty()) return;
+    auto now = r.subject;
+    respell(now);
+    numbers_.emplace(key{now.context, now.key}, now.id);
+    if (now.id != r.subject.id) merged_.try_emplace({now.context, now.id});
+  }
+
+  std::size_t spellings() const noexcept { return canonical_.size(); }
+
+  // Texts, keys and numbers. Keys say where an aggregate lives, so the records have to be redistributed then.
+  void respell(journal_record& r) const {
+    if (canonical_.empty()) return;
+    for (auto& e : r.events) respell(e);
+    if (r.held) respell(r.held->undo);
+    for_each_message(r, [this](stored_message& m) { respell(m.payload); });
+    for_each_address(r, [this](address& a) { respell(a); });
+  }
+
+  // Lets the record of a merged aggregate follow the one before it. Once for each, in order, with its final sequence.
+  void merge(journal_record& r) {
+    const auto found = merged_.find({r.subject.context, r.subject.id});
+    if (found == merged_.end()) return;
+    const auto& context = system_.contexts[r.subject.context];
+    auto& one = found->second;
+    if (!one.state) one.state = context.state->make();
+    for (auto& e : r.events) {
+      if (const auto restated = context.evolver_of(e.type())->restated) e = restated(one.state.get(), e.data());
+      fold(context, one.state.get(), {e});
+    }
+    r.version = one.version += r.events.size();
+    if (!r.events.empty() || r.idempotency) r.previous = std::exchange(one.last, r.sequence);
   }
 
  private:
-  const std::uint16_t partitions_;
-  std::uint64_t last_ = 0;
+  using key = std::pair<std::uint16_t, std::string>;  // in a context
+  struct merged {
+    std::shared_ptr<void> state;
+    std::uint64_t version = 0, last = 0;
+  };
+
+  void look(const value& v, const address& of) {
+    if (!v) return;
+    for (const auto& f : v.type().fields) {
+      const auto canonical = system_.formats.respelled(f, f.get(v.data()));
+      if (!canonical) continue;
+      const auto old = std::get<std::string_view>(f.get(v.data()));
+      canonical_.emplace(old, *canonical);
+      if (const auto at = of.key.find(old); at != std::string::npos)
+        new_keys_.emplace(key{of.context, of.key}, std::string(of.key).replace(at, old.size(), *canonical));
+    }
+  }
+
+  // A notification has the number in a personal text of any format.
+  void respell(value& v) const {
+    if (!v) return;
+    for (const auto& f : v.type().fields) {
+      const auto s = f.get(v.data());
+      const auto* const text = std::get_if<std::string_view>(&s);
+      if (text == nullptr || (f.format == text_format::any && !f.personal)) continue;
+      if (const auto found = canonical_.find(*text); found != canonical_.end()) v = v.with(f, found->second);
+    }
+  }
+
+  void respell(address& a) const {
+    if (a.key.empty()) return;
+    if (const auto found = new_keys_.find({a.context, a.key}); found != new_keys_.end()) a.key = found->second;
+    if (const auto found = numbers_.find({a.context, a.key}); found != numbers_.end() && a.id != 0) a.id = found->second;
+  }
+
+  const system_declaration& system_;
+  std::map<std::string, std::string, std::less<>> canonical_;  // by another spelling
+  std::map<key, std::string> new_keys_;
+  std::map<key, std::uint64_t> numbers_;  // by new key
+  std::map<std::pair<std::uint16_t, std::uint64_t>, merged> merged_;
 };
 
 // Replays records into `to`, deriving again what a live step derives.
@@ -190,12 +188,12 @@ class replay {
  public:
   replay(store& to, const system_declaration& system) : to_(to), system_(system), journal_(to, system.contexts.size()) {}
 
-  void take(std::shared_ptr<journal_record> record, std::string body) {
+  void take(journal_record record, std::string body) {
     commit_item item;
     item.body = std::move(body);
-    if (!record->events.empty() || record->idempotency) derive(item, *record);
-    end_ = std::max(end_, record->sequence + record->width());
-    item.record = std::move(record);
+    if (!record.events.empty() || record.idempotency) derive(item, record);
+    end_ = std::max(end_, record.sequence + record.width());
+    item.record = std::make_shared<journal_record>(std::move(record));
     batch_.push_back(std::move(item));
     if (batch_.size() == batch_records) flush();
   }
@@ -229,30 +227,16 @@ class replay {
     auto& a = at->second;
     if (!fresh) return a;
     const auto now = to_.read();
-    const auto read = [&](collection_ref from) {
-      const auto bytes = now->get(table::state, row_key(from, id));
-      if (!bytes) return false;
-      auto row = decode_row(*context.state, id, *bytes);
-      a.state = std::move(row.row);
-      a.version = row.version;
-      return true;
-    };
-    if (read({false, context.index})) return a;
-    if (read(archive_of(context.index)))
-      a.archived = true;
-    else
-      a.state = value(*context.state, context.state->make());
-    return a;
+    if (auto row = read_row(*now, *context.state, {false, context.index}, id)) return a = {std::move(row->row), row->version, false};
+    if (auto row = read_row(*now, *context.state, archive_of(context.index), id)) return a = {std::move(row->row), row->version, true};
+    return a = {value(*context.state, context.state->make())};
   }
 
   void derive(commit_item& item, const journal_record& r) {
     const auto& context = context_of(r);
     auto& a = find(context, r.subject.id);
     const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived};
-    if (r.events.empty()) {
-      derive_same_row(item, before);
-      return;
-    }
+    if (r.events.empty()) return derive_same_row(item, before);
     auto next = context.state->copy(a.state.data());
     fold(context, next.get(), r.events);
     const value after(*context.state, std::move(next));
@@ -268,31 +252,40 @@ class replay {
   std::map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
 };
 
-}  // namespace
-
-namespace {
-
 // Calls visit(record, its body, its shard) for each up to the target, having followed the chains.
 template <class Visit>
 restore_report walk(const data_source& from, const system_declaration& system, const restore_target& upto, const progress_handler& progress,
                     const std::string& doing, Visit visit) {
   restore_report report;
   const auto types = system.catalog();
-  std::vector<chain_follower> chains(from.size(), chain_follower(partitions_of(*from.front())));
+  const auto partitions = partitions_of(*from.front());
+  std::vector<std::uint64_t> checksums(from.size());  // of the last record, by shard
   merged_log log(from);
   while (const auto next = log.next()) {
     const auto& [shard, raw] = *next;
     if (upto.sequence && log.offset_of(*next) > *upto.sequence) break;
-    chains[shard].take(raw);
-    auto record = std::make_shared<journal_record>(decode_body(raw.sequence, raw.partition, raw.body, types));
-    report.last_offset = log.offset_of(*next) + (record->width() - 1) * from.size();
-    report.last_time = record->at;
-    const auto context = record->subject.context;
-    ++report.records_of[context < system.contexts.size() ? system.contexts[context].name : "context " + std::to_string(context)];
-    visit(std::move(record), raw.body, shard);
+    if (raw.partition >= partitions) refuse_record(raw.sequence, "is of a partition that there is not");
+    if (!raw.intact() || raw.previous_checksum != checksums[shard])
+      refuse_record(raw.sequence, "is damaged or does not follow the one before it");
+    checksums[shard] = raw.checksum;
+    auto record = decode_body(raw.sequence, raw.partition, raw.body, types);
+    report.last_offset = log.offset_of(*next) + (record.width() - 1) * from.size();
+    report.last_time = record.at;
+    ++report.records_of[context_name(system, record.subject.context)];
+    visit(record, raw.body, shard);
     if (++report.records % progress_every == 0) progress(doing, report.records);
   }
   return report;
+}
+
+// All come equally far: what one shard has alone would be left out of the next restore.
+void finish_equally(std::deque<replay>& shards, timestamp at) {
+  journal_record last;
+  last.at = at;
+  for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
+  for (auto& s : shards)
+    if (s.end() <= last.sequence) s.take(last, encode_body(last));
+  for (auto& s : shards) s.flush();
 }
 
 // Consumer groups count events, so their offsets hold only where each shard keeps all of its own.
@@ -315,15 +308,15 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
   return highest;
 }
 
-// So that no number is dealt twice, and each is found: homes.hpp.
+// So that no number is allocated twice, and each is found: homes.hpp.
 void note_old_numbers(const data_source& from, const data_target& to, const system_declaration& system, bool same_shards) {
   for (auto* const s : to) {
     const auto tx = s->write();
     for (const auto& c : system.contexts) {
-      const auto dealt = highest_number(from, counter_key(c.index));
-      const auto before = same_shards ? highest_number(from, dealt_before_key(c.index)) : dealt;
-      if (!same_shards && dealt > 0) tx->put(table::meta, counter_key(c.index), number_key(dealt));
-      if (to.size() > 1 && before > 0) tx->put(table::meta, dealt_before_key(c.index), number_key(before));
+      const auto allocated = highest_number(from, counter_key(c.index));
+      const auto before = same_shards ? highest_number(from, allocated_before_key(c.index)) : allocated;
+      if (!same_shards && allocated > 0) tx->put(table::meta, counter_key(c.index), number_key(allocated));
+      if (to.size() > 1 && before > 0) tx->put(table::meta, allocated_before_key(c.index), number_key(before));
     }
     tx->commit();
   }
@@ -332,10 +325,10 @@ void note_old_numbers(const data_source& from, const data_target& to, const syst
 // Finds what has to be changed on the way.
 restore_report survey(const data_source& from, const system_declaration& system, const restore_target& upto,
                       const progress_handler& progress, respelling& spellings, eraser* forgets) {
-  auto report = walk(from, system, upto, progress, "records looked at", [&](const auto& record, std::string_view, shard_id) {
-    spellings.look(*record);
-    spellings.respell(*record);
-    if (forgets != nullptr) forgets->look(*record);
+  auto report = walk(from, system, upto, progress, "records looked at", [&](journal_record& record, std::string_view, shard_id) {
+    spellings.look(record);
+    spellings.respell(record);
+    if (forgets != nullptr) forgets->look(record);
   });
   if (forgets != nullptr) forgets->require_found();
   report.respelled = spellings.spellings();
@@ -343,6 +336,37 @@ restore_report survey(const data_source& from, const system_declaration& system,
 }
 
 }  // namespace
+
+std::string context_name(const system_declaration& system, std::uint16_t context) {
+  return context < system.contexts.size() ? system.contexts[context].name : "context " + std::to_string(context);
+}
+
+merged_log::merged_log(const data_source& from) : end_(std::numeric_limits<std::uint64_t>::max()) {
+  for (const auto* const s : from) {
+    one shard{s->read(), nullptr, {}};
+    shard.log = std::make_unique<journal_reader>(*shard.now, 0);
+    end_ = std::min(end_, next_sequence(*shard.now));
+    shards_.push_back(std::move(shard));
+  }
+  for (auto& s : shards_) s.front = s.log->next();
+}
+
+std::optional<merged_log::entry> merged_log::next() {
+  if (given_) shards_[*given_].front = shards_[*given_].log->next();
+  given_.reset();
+  for (shard_id s = 0; s < shards_.size(); ++s) {
+    const auto& front = shards_[s].front;
+    if (front && front->sequence < end_ && (!given_ || front->sequence < shards_[*given_].front->sequence)) given_ = s;
+  }
+  return given_ ? std::optional(entry{*given_, *shards_[*given_].front}) : std::nullopt;
+}
+
+restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now) {
+  if (!target.sequence && !target.time) return {};
+  for (const auto* const s : from) check_format(*s->read(), system);
+  if (target.sequence) return {checked_offset(from, *target.sequence), {}};
+  return {end_by_time(from, system, *target.time, now), {}};
+}
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
                             const progress_handler& progress, eraser* forgets) {
@@ -361,46 +385,38 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   const auto shards = static_cast<shard_id>(to.size());
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
 
-  redistribution moved(system, {static_cast<shard_id>(from.size()), shards, spellings.spellings() > 0}, partitions);
-  for (int look = 1; look <= moved.looks(); ++look) {
-    walk(from, system, resolved, progress, "records looked at", [&](const auto& record, std::string_view, shard_id shard) {
-      spellings.respell(*record);
-      if (forgets != nullptr) forgets->erase(*record);  // a pseudonym has another lane
-      moved.look(*record, shard);
-    });
-    moved.end_look();
-  }
+  const shard_change change{static_cast<shard_id>(from.size()), shards, spellings.spellings() > 0};
+  const bool moves = change.before != change.then || change.keys_change;
   restore_report report;
-  {
-    std::deque<replay> into;
-    for (auto* const s : to) into.emplace_back(*s, system);
-    const auto write = [&](journal_record r, shard_id shard) {
-      spellings.merge(r);
-      auto body = encode_body(r);
-      into[shard].take(std::make_shared<journal_record>(std::move(r)), std::move(body));
+  // Calls take(record, its stored body unless something was erased, its shard) for each.
+  const auto read = [&](const std::string& doing, const auto& take) {
+    report = walk(from, system, resolved, progress, doing, [&](journal_record& r, std::string_view body, shard_id shard) {
+      spellings.respell(r);
+      const bool changed = forgets != nullptr && forgets->erase(r);  // before it is placed: a pseudonym has another lane
+      take(r, changed ? std::nullopt : std::optional(body), shard);
+    });
+  };
+  std::deque<replay> into;
+  for (auto* const s : to) into.emplace_back(*s, system);
+  const auto write = [&](journal_record r, shard_id shard) {
+    spellings.merge(r);
+    auto body = encode_body(r);
+    into[shard].take(std::move(r), std::move(body));
+  };
+  if (moves) {
+    const auto read_all = [&](const record_taker& take, bool is_last) {
+      read(is_last ? "records restored" : "records looked at", [&](journal_record& r, auto, shard_id shard) { take(std::move(r), shard); });
     };
-    report = walk(from, system, resolved, progress, "records restored",
-                  [&](std::shared_ptr<journal_record> record, std::string_view body, shard_id shard) {
-                    spellings.respell(*record);
-                    const bool changed = forgets != nullptr && forgets->erase(*record);
-                    if (moved.is_needed())
-                      moved.take(std::move(*record), shard, write);
-                    else
-                      into[shard].take(record, changed ? encode_body(*record) : std::string(body));
-                  });
-    moved.finish(write);
-    if (!moved.is_needed()) keep_group_offsets(from, into, *to.front());
-    std::uint64_t end = 1;
-    for (const auto& i : into) end = std::max(end, i.end());
-    for (shard_id s = 0; s < shards; ++s) {  // all come equally far: what one has alone would be left out of the next restore
-      journal_record last;
-      last.sequence = end - 1;
-      last.at = report.last_time;
-      if (into[s].end() < end) write(std::move(last), s);
-    }
-    for (auto& i : into) i.flush();
+    redistribute(system, change, partitions, read_all, write);
+  } else {
+    read("records restored", [&](journal_record& r, std::optional<std::string_view> unchanged, shard_id shard) {
+      auto body = unchanged ? std::string(*unchanged) : encode_body(r);
+      into[shard].take(std::move(r), std::move(body));
+    });
+    keep_group_offsets(from, into, *to.front());
   }
-  note_old_numbers(from, to, system, !moved.is_needed());
+  finish_equally(into, report.last_time);
+  note_old_numbers(from, to, system, !moves);
   report.respelled = spellings.spellings();
   for (auto* const s : to) {
     note_spellings(*s, system);

@@ -1,122 +1,345 @@
-#include <chrono>
+// `verify`: one walk through the journal feeds all checks; those that compare rows are in verify_rows.cpp. Also the reports as text.
+#include <algorithm>
+#include <array>
 #include <iostream>
+#include <set>
 
+#include "behaviors/core/book_sums.hpp"
+#include "behaviors/core/json.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::storage {
 
-void verify_scope::fault(std::string text) const {
-  ++report.faults_total;
-  if (report.faults.size() < verify_report::faults_max) report.faults.push_back(std::move(text));
-}
-
-std::string place_of(const system_declaration& system, std::uint16_t context, std::uint64_t id) {
-  return (context < system.contexts.size() ? system.contexts[context].name : "context " + std::to_string(context)) + "/" +
-         std::to_string(id);
-}
-
-std::string place_of(std::uint64_t sequence, std::uint16_t partition) {
-  return "record " + std::to_string(sequence) + " (partition " + std::to_string(partition) + ")";
-}
-
-std::optional<raw_record> next_readable(journal_reader& log, const std::function<void(std::string)>& fault) {
-  for (;;) try {
-      return log.next();
-    } catch (const storage_error& e) {
-      if (e.code() != storage_errc::corrupt) throw;
-      if (fault) fault(e.what());
-    }
-}
-
-std::optional<journal_record> try_decode(const verify_scope& in, const raw_record& raw, std::string& why) {
-  try {
-    return decode_body(raw.sequence, raw.partition, raw.body, in.types);
-  } catch (const std::exception& e) {
-    why = e.what();
-    return std::nullopt;
-  }
-}
-
-void progress_to_stderr(const std::string& what, std::uint64_t done) { std::cerr << "crema: " << what << ": " << done << '\n'; }
-
 namespace {
 
-// Counts, and tells at every progress_every.
-class ticker {
+// The chain of checksums.
+class chain_check {
  public:
-  ticker(const progress_handler& tell, std::string what) : tell_(tell), what_(std::move(what)) {}
-  void tick() {
-    if (++done_ % progress_every == 0) tell_(what_, done_);
+  explicit chain_check(const verify_scope& in) : in_(in) {}
+
+  void take(const raw_record& r) {
+    ++in_.report.records;
+    if (r.partition >= in_.partitions) in_.fault(place_of(r) + " is of a partition that there is not.");
+    if (!r.intact())
+      in_.fault(place_of(r) + " does not match its checksum.");
+    else if (r.previous_checksum != end_.checksum)
+      in_.fault(place_of(r) + " does not follow the record before it: one is missing or was exchanged.");
+    end_ = {r.sequence, r.checksum};
+  }
+
+  void finish() const {
+    in_.guarded([&] {
+      const auto noted = read_chain_end(in_.now);
+      if (noted.sequence != end_.sequence || noted.checksum != end_.checksum)
+        in_.fault("The journal should end with record " + std::to_string(noted.sequence) + ", but its last one is " +
+                  std::to_string(end_.sequence) + ".");
+    });
   }
 
  private:
-  const progress_handler& tell_;
-  std::string what_;
-  std::uint64_t done_ = 0;
+  const verify_scope& in_;
+  chain_end end_;
 };
 
-// One walk through the journal checks everything; more only where more aggregates are under way at once than memory is for.
-class journal_walk {
+// Records are dated by a clock. Where that was set back, those before it were dated too late, or those behind it too early.
+class clock_check {
  public:
-  journal_walk(const verify_scope& in, const progress_handler& progress, std::size_t aggregates_max)
-      : in_(in), progress_(progress), aggregates_(in, totals_, aggregates_max) {}
+  explicit clock_check(const verify_scope& in) : in_(in) {}
 
-  void run() {
-    in_.guarded([&] { first(); });
-    while (aggregates_.finish_walk()) in_.guarded([&] { again(); });
-    check_totals(in_, totals_, view_entries_);
+  void take(const journal_record& r) {
+    constexpr std::int64_t minute_ms = 60'000;  // what is set back by less is no mistake
+    if (!rises_.empty() && rises_.back().ms > r.at.ms + minute_ms) {
+      const auto wrong =
+          std::upper_bound(rises_.begin(), rises_.end(), r.at.ms + minute_ms, [](auto ms, const rise& x) { return ms < x.ms; });
+      if (in_.report.notes.size() < verify_report::notes_max)
+        in_.report.notes.push_back("The clock was set back from " + to_iso_text({rises_.back().ms}) + " to " + to_iso_text(r.at) +
+                                   ": the events from " + std::to_string(wrong->sequence) + " to " + std::to_string(last_) +
+                                   " are dated too late, or those from " + std::to_string(r.sequence) + " on too early.");
+      rises_.erase(wrong, rises_.end());
+    }
+    if (rises_.empty() || r.at.ms >= rises_.back().ms + minute_ms) rises_.push_back({r.sequence, r.at.ms});
+    last_ = r.sequence + r.width() - 1;
   }
 
  private:
-  void first() {
-    ticker t(progress_, "records checked");
-    chain_check chain(in_);
-    log_check messages(in_);
-    view_check views(in_);
-    books_check books(in_);
-    clock_check times(in_);
-    std::string why;
-    journal_reader log(in_.now, 0);
-    while (const auto raw = next_readable(log, [&](std::string text) { in_.fault(std::move(text)); })) {
-      t.tick();
-      chain.take(*raw);
-      auto decoded = try_decode(in_, *raw, why);
-      if (!decoded) {
-        in_.fault(place_of(raw->sequence, raw->partition) + " cannot be decoded: " + why + ".");
-        continue;
-      }
-      const auto record = std::make_shared<const journal_record>(std::move(*decoded));
-      in_.report.events += record->events.size();
-      in_.report.last_offset = record->sequence + record->width() - 1;
-      aggregates_.take(*record);
-      messages.take(*record);
-      books.take(*record);
-      times.take(*record);
-      views.take(record);
-    }
-    chain.finish();
-    messages.finish();
-    view_entries_ = views.finish();
-    books.finish();
+  struct rise {
+    std::uint64_t sequence = 0;
+    std::int64_t ms = 0;
+  };
+  const verify_scope& in_;
+  std::vector<rise> rises_;  // first records of each minute that are later than all before them, and than none behind them
+  std::uint64_t last_ = 0;
+};
+
+std::string name_of(const message_id& id) { return std::to_string(id.sequence) + "-" + std::to_string(id.index); }
+std::string name_of(const outbox_ref& r) { return r.id.index == 0 ? "step " + std::to_string(r.id.sequence) : "message " + name_of(r.id); }
+
+// Whether an entry of the outbox or the timers (a flag, then a hold or a message) is what its record has. It is read and written again, so
+// that what an older crema wrote compares equal when it says the same.
+bool is_as_recorded(const verify_scope& in, const message_id& id, std::string_view entry) {
+  const auto r = read_record(in.now, id.sequence, in.types);
+  if (!r) return false;
+  wire::reader bytes(entry);
+  if (const auto flag = bytes.byte(); flag != 0) {
+    const auto stored = encode_hold(decode_hold(bytes.rest(), in.types));
+    return flag == 1 && id.index == 0 && r->held && stored == encode_hold(*r->held);
   }
-  void again() {
-    ticker t(progress_, "records read again, for the aggregates that were put off");
-    std::string told;
-    journal_reader log(in_.now, 0);
-    while (const auto raw = next_readable(log, nullptr)) {
-      t.tick();
-      if (const auto record = try_decode(in_, *raw, told)) aggregates_.take(*record);
+  std::string stored, recorded;
+  encode_message(decode_message(bytes, in.types), stored);
+  if (id.index > 0 && id.index <= r->messages.size()) encode_message(r->messages[id.index - 1], recorded);
+  return stored == recorded;
+}
+
+// Walks a table beside what is expected in it. `key_of` and `same` see an expected entry.
+template <class Map, class KeyOf, class Same, class Missing, class Strange>
+void compare_table(const verify_scope& in, table t, const Map& expected, KeyOf key_of, Same same, Missing missing, Strange strange) {
+  const auto c = in.now.open(t);
+  bool there = c->seek({});
+  for (const auto& e : expected) {
+    const auto key = key_of(e);
+    for (; there && c->key() < key; there = c->next()) strange(c->key());
+    if (there && c->key() == key) {
+      in.guarded([&] { same(e, c->value()); });
+      there = c->next();
+    } else {
+      missing(e);
     }
+  }
+  for (; there; there = c->next()) strange(c->key());
+}
+
+// The order of the records, and what they leave over: messages, timers, dead letters, counters.
+class log_check {
+ public:
+  explicit log_check(const verify_scope& in) : in_(in), is_one_of_several_(read_shard_place(in.now).shards > 1) {}
+
+  void take(const journal_record& r) {
+    if (r.sequence != next_ && !(r.sequence > next_ && (is_one_of_several_ || r.skips())))
+      in_.fault(place_of(r) + (r.sequence > next_ ? " comes after a gap: the record at offset " + std::to_string(next_) + " is missing."
+                                                  : " begins within the record before it."));
+    next_ = std::max(next_, r.sequence + r.width());
+    for (const auto* a : {&r.subject, &r.correlation}) highest_[a->context] = std::max(highest_[a->context], a->id);
+    put(r);
+    settle(r);
+  }
+
+  void finish() {
+    in_.guarded([&] { check_end(); });
+    in_.guarded([&] { compare_outbox(); });
+    in_.guarded([&] { compare_timers(); });
+    in_.guarded([&] { compare_dead_letters(); });
+    in_.guarded([&] { check_counters(); });
+    in_.guarded([&] { check_arrivals(); });
+    in_.report.outbox_entries = in_.now.count(table::outbox);
+    in_.report.timers = in_.now.count(table::timers);
+    in_.report.dead_letters = in_.now.count(table::deadletters);
+  }
+
+ private:
+  void put(const journal_record& r) {
+    for (const auto& m : r.messages) {
+      if (m.due_ms > 0)
+        timers_.insert({m.due_ms, m.ref.id});
+      else
+        outbox_.insert(m.ref);
+    }
+    if (r.arrived_from && !r.messages.empty()) {
+      auto& last = arrived_[{*r.arrived_from, r.subject.context}];
+      if (r.messages.front().first_id <= last)
+        in_.fault(place_of(r) + " takes in a message of shard " + std::to_string(*r.arrived_from) + " that was taken in before.");
+      last = r.messages.back().first_id;
+    }
+    if (r.held) outbox_.insert(r.hold_ref());
+    if (r.dead_lettered) dead_letters_.insert(r.sequence);
+  }
+
+  void settle(const journal_record& r) {
+    const auto take_out = [&](const outbox_ref& ref) {
+      if (outbox_.erase(ref) == 0)
+        in_.fault(place_of(r) + " settles " + name_of(ref) + ", which was not outstanding: it was settled before, or never put.");
+    };
+    for (const auto& ref : r.consumed) take_out(ref);
+    for (const auto& ref : r.confirmed) take_out(ref);
+    for (const auto& [due, id] : r.fired)
+      if (timers_.erase({due, id}) == 0) in_.fault(place_of(r) + " fires timer " + name_of(id) + ", which was not set.");
+    for (const auto id : r.dead_letters_removed)
+      if (dead_letters_.erase(id) == 0) in_.fault(place_of(r) + " takes away dead letter " + std::to_string(id) + ", which was not there.");
+  }
+
+  void check_end() const {
+    const auto end = next_sequence(in_.now);
+    if (end != next_)
+      in_.fault("The next offset should be " + std::to_string(end) + ", but the journal ends before " + std::to_string(next_) + ".");
+  }
+
+  void compare_outbox() const {
+    compare_table(
+        in_, table::outbox, outbox_, [](const auto& e) { return outbox_key(e); },
+        [&](const auto& e, std::string_view stored) {
+          if (!is_as_recorded(in_, e.id, stored)) in_.fault("The outbox holds another " + name_of(e) + " than the journal.");
+        },
+        [&](const auto& e) { in_.fault("The outbox lacks " + name_of(e) + ", which nobody has settled."); },
+        [&](std::string_view key) {
+          in_.fault("The outbox holds " + name_of(parse_outbox_key(key)) + ", which the journal does not leave over.");
+        });
+  }
+
+  void compare_timers() const {
+    compare_table(
+        in_, table::timers, timers_, [](const auto& e) { return timer_key(e.first, e.second); },
+        [&](const auto& e, std::string_view stored) {
+          if (!is_as_recorded(in_, e.second, stored))
+            in_.fault("The timers hold another timer " + name_of(e.second) + " than the journal.");
+        },
+        [&](const auto& e) { in_.fault("The timers lack timer " + name_of(e.second) + ", which has not fired."); },
+        [&](std::string_view key) {
+          in_.fault("The timers hold one of record " + std::to_string(key.size() == 20 ? tail_number(key.substr(8, 8)) : 0) +
+                    ", which the journal does not leave over.");
+        });
+  }
+
+  void compare_dead_letters() const {
+    compare_table(
+        in_, table::deadletters, dead_letters_, [](const auto& e) { return number_key(e); },
+        [&](const auto& e, std::string_view stored) {
+          const auto r = read_record(in_.now, e, in_.types);
+          if (!r || !r->dead_lettered || encode_dead_letter(decode_dead_letter(stored, in_.types)) != encode_dead_letter(*r->dead_lettered))
+            in_.fault("Dead letter " + std::to_string(e) + " is another than the journal's.");
+        },
+        [&](const auto& e) { in_.fault("Dead letter " + std::to_string(e) + " is missing."); },
+        [&](std::string_view key) { in_.fault("Dead letter " + std::to_string(tail_number(key)) + " is not in the journal."); });
+  }
+
+  void check_counters() const {
+    for (const auto& [context, highest] : highest_) {
+      const auto allocated = read_number(in_.now, table::meta, counter_key(context)).value_or(0);
+      if (allocated < highest)
+        in_.fault("The counter of " + in_.name_of(context, highest) + " stands at " + std::to_string(allocated) +
+                  ": that number would be dealt again.");
+    }
+  }
+
+  void check_arrivals() const {
+    for (const auto& [lane, last] : arrived_)
+      if (read_arrivals(in_.now, lane.first, lane.second) != last)
+        in_.fault("What came from shard " + std::to_string(lane.first) +
+                  " is noted as far as another message than the journal's last: it would be taken in twice, or not at all.");
   }
 
   const verify_scope& in_;
-  const progress_handler& progress_;
-  derived_totals totals_;
-  aggregates_check aggregates_;
-  std::uint64_t view_entries_ = 0;
+  const bool is_one_of_several_;  // shards: others may have what lies between two records
+  // What is outstanding.
+  std::set<outbox_ref> outbox_;
+  std::set<std::pair<std::int64_t, message_id>> timers_;  // due, and name
+  std::set<std::uint64_t> dead_letters_;
+  std::map<std::uint16_t, std::uint64_t> highest_;                    // number seen, by context
+  std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;  // the last from a shard for a context
+  std::uint64_t next_ = 1;
 };
+
+// What the declaration says must agree does, unless something is still under way or was given up; and the node has counted the same.
+class books_check {
+ public:
+  explicit books_check(const verify_scope& in) : in_(in), sums_(in.system, numbers_max) {
+    in_.guarded([&] {
+      const auto bytes = in_.now.get(table::meta, books_key());
+      if (!bytes) return;
+      stored_ = *bytes;
+      stored_up_to_ = wire::reader(stored_).varint();
+    });
+  }
+
+  void take(const journal_record& r) {
+    if (stored_up_to_ != 0 && r.sequence >= stored_up_to_) compare_stored();
+    given_up_ = given_up_ || r.dead_lettered;
+    for (const auto& e : r.events) sums_.count(e, r.subject.id, r.at);
+  }
+
+  // After all others: where they found damage, a difference proves nothing.
+  void finish() {
+    if (stored_up_to_ != 0) compare_stored();
+    if (!in_.report.clean() || given_up_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
+    for (std::size_t i = 0; i < in_.system.books.size(); ++i) {
+      const auto& book = in_.system.books[i];
+      for (const auto& d : sums_.of(i, {}, faults_of_a_book_max).oldest)
+        in_.fault("The book '" + book.name + "' does not balance, and nothing is under way: " + in_.name_of(book.context, d.number) +
+                  " has " + std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
+    }
+  }
+
+ private:
+  static constexpr std::size_t numbers_max = 1'000'000;  // of one book at one time
+  static constexpr std::size_t faults_of_a_book_max = 10;
+
+  void compare_stored() {
+    stored_up_to_ = 0;
+    in_.guarded([&] {
+      wire::reader in(stored_);
+      (void)in.varint();  // up to where
+      (void)in.varint();  // when
+      book_sums kept(in_.system, numbers_max);
+      if (!kept.decode(in.rest())) return;  // of other books than these: the node counts anew
+      for (std::size_t i = 0; i < in_.system.books.size(); ++i)
+        if (kept.fingerprint(i) != sums_.fingerprint(i))
+          in_.fault("The book '" + in_.system.books[i].name + "' is not what the journal leads to.");
+    });
+  }
+
+  const verify_scope& in_;
+  book_sums sums_;
+  std::string stored_;              // as the node has written it; empty: it has not
+  std::uint64_t stored_up_to_ = 0;  // (exclusive); 0: compared
+  bool given_up_ = false;           // some message
+};
+
+// Visits each record that can be read. `chain`: of the first walk, which alone reports those that cannot.
+template <class Visit>
+void walk_journal(const verify_scope& in, const progress_handler& progress, const std::string& doing, chain_check* chain, Visit visit) {
+  journal_reader log(in.now, 0);
+  const auto next_readable = [&] {
+    for (;;) try {
+        return log.next();
+      } catch (const storage_error& e) {
+        if (e.code() != storage_errc::corrupt) throw;
+        if (chain != nullptr) in.fault(e.what());
+      }
+  };
+  for (std::uint64_t done = 0; const auto raw = next_readable();) {
+    if (++done % progress_every == 0) progress(doing, done);
+    if (chain != nullptr) chain->take(*raw);
+    std::shared_ptr<const journal_record> record;
+    try {
+      record = std::make_shared<const journal_record>(decode_body(raw->sequence, raw->partition, raw->body, in.types));
+    } catch (const std::exception& e) {
+      if (chain != nullptr) in.fault(place_of(*raw) + " cannot be decoded: " + e.what() + ".");
+    }
+    if (record) visit(record);
+  }
+}
+
+void first_walk(const verify_scope& in, const progress_handler& progress, rows_check& aggregates) {
+  chain_check chain(in);
+  log_check messages(in);
+  const auto views = make_view_check(in);
+  books_check books(in);
+  clock_check times(in);
+  walk_journal(in, progress, "records checked", &chain, [&](const std::shared_ptr<const journal_record>& record) {
+    in.report.events += record->events.size();
+    in.report.last_offset = record->sequence + record->width() - 1;
+    aggregates.take(record);
+    messages.take(*record);
+    books.take(*record);
+    times.take(*record);
+    views->take(record);
+  });
+  chain.finish();
+  messages.finish();
+  views->finish();
+  books.finish();
+}
 
 // Of tables that nothing else reads to the end.
 void check_every_value(const verify_scope& in) {
@@ -127,7 +350,49 @@ void check_every_value(const verify_scope& in) {
     });
 }
 
+struct figure {
+  std::string_view name, text;
+  std::uint64_t verify_report::*member;
+};
+
+// The names are part of what `crema verify --json` promises.
+constexpr std::array figures{
+    figure{"records", "records", &verify_report::records},
+    figure{"events", "events", &verify_report::events},
+    figure{"lastOffset", "last offset", &verify_report::last_offset},
+    figure{"aggregates", "aggregates", &verify_report::aggregates},
+    figure{"rows", "state rows", &verify_report::rows},
+    figure{"viewRows", "view rows", &verify_report::view_rows},
+    figure{"viewRecordsBehind", "records that views have not taken in yet", &verify_report::view_records_behind},
+    figure{"indexEntries", "index entries", &verify_report::index_entries},
+    figure{"outboxEntries", "messages outstanding", &verify_report::outbox_entries},
+    figure{"timers", "timers", &verify_report::timers},
+    figure{"idempotencyKeys", "idempotency keys", &verify_report::idempotency_keys},
+    figure{"deadLetters", "dead letters", &verify_report::dead_letters},
+};
+
+std::string count_line(std::uint64_t count, std::string_view of) {
+  const auto number = std::to_string(count);
+  return std::string(number.size() < 12 ? 12 - number.size() : 0, ' ').append(number).append("  ").append(of).append("\n");
+}
+
+void append_list(std::string& out, std::string_view name, const std::vector<std::string>& texts) {
+  out.append(",\"").append(name).append("\":[");
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    if (i > 0) out += ",";
+    append_json_text(out, texts[i]);
+  }
+  out += "]";
+}
+
+std::string advice_on(const verify_report& report) {
+  if (report.clean() || !report.advice.empty()) return report.advice;
+  return "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore' from a backup or from this directory";
+}
+
 }  // namespace
+
+void progress_to_stderr(const std::string& what, std::uint64_t done) { std::cerr << "crema: " << what << ": " << done << '\n'; }
 
 verify_report verify(const store& s, const system_declaration& system, const progress_handler& progress, std::size_t aggregates_max) {
   const auto began = std::chrono::steady_clock::now();
@@ -136,11 +401,17 @@ verify_report verify(const store& s, const system_declaration& system, const pro
   const auto now = s.read();
   check_format(*now, system);
   const auto types = system.catalog();
-  const verify_scope in{*now, system, types, partitions, report};
+  derived_totals totals;
+  const verify_scope in{*now, system, types, partitions, report, totals};
   if (being_made(*now) == making::views)
     in.fault("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'.");
   check_every_value(in);
-  journal_walk(in, progress, aggregates_max).run();
+  const auto aggregates = make_aggregates_check(in, aggregates_max);
+  in.guarded([&] { first_walk(in, progress, *aggregates); });
+  const auto take = [&](const auto& record) { aggregates->take(record); };
+  while (aggregates->finish())
+    in.guarded([&] { walk_journal(in, progress, "records read again, for the aggregates that were put off", nullptr, take); });
+  check_totals(in);
   report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   return report;
 }
@@ -166,6 +437,40 @@ void check_whole(store& s, const system_declaration& system, const progress_hand
   const auto report = verify(s, system, progress);
   if (!report.clean()) refuse_what_is_not_whole(doubt, report);
   s.accept();
+}
+
+std::string to_text(const verify_report& report) {
+  std::string out;
+  if (report.readable)
+    for (const auto& f : figures) out += count_line(report.*f.member, f.text);
+  for (const auto& note : report.notes) out.append("note: ").append(note).append("\n");
+  for (const auto& fault : report.faults) out.append("FAULT: ").append(fault).append("\n");
+  if (report.faults_total > report.faults.size())
+    out.append("… and ").append(std::to_string(report.faults_total - report.faults.size())).append(" more faults\n");
+  const auto took = std::to_string(report.elapsed.count() / 1000) + "." + std::to_string(report.elapsed.count() % 1000 / 100) + " s";
+  if (report.clean()) return out + "clean: everything on disk is what the journal says (" + took + ")\n";
+  return out + std::to_string(report.faults_total) + (report.faults_total == 1 ? " fault (" : " faults (") + took + "); " +
+         advice_on(report) + "\n";
+}
+
+std::string to_json(const verify_report& report) {
+  std::string out = report.clean() ? "{\"clean\":true" : "{\"clean\":false";
+  out += report.readable ? ",\"readable\":true" : ",\"readable\":false";
+  for (const auto& f : figures) out.append(",\"").append(f.name).append("\":").append(std::to_string(report.*f.member));
+  out += ",\"elapsedMs\":" + std::to_string(report.elapsed.count()) + ",\"faultsTotal\":" + std::to_string(report.faults_total);
+  append_list(out, "faults", report.faults);
+  append_list(out, "notes", report.notes);
+  out += ",\"advice\":";
+  append_json_text(out, advice_on(report));
+  return out + "}\n";
+}
+
+std::string to_text(const restore_report& report) {
+  std::string out = std::to_string(report.records) + " records";
+  if (report.records == 0) return out + "\n";
+  out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time) + "\n";
+  for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
+  return out;
 }
 
 }  // namespace crema::storage

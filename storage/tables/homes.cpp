@@ -4,8 +4,8 @@
 
 namespace crema::storage {
 
-std::uint64_t homes::dealt_before(std::uint16_t context) const {
-  auto& known = dealt_before_[context];
+std::uint64_t homes::allocated_before(std::uint16_t context) const {
+  auto& known = allocated_before_[context];
   if (const auto n = known.load(std::memory_order_relaxed); n != 0) return n - 1;
   const auto now = state_of_(0).read();
   if (!now->get(table::meta, "format")) return 0;  // this node has no copy yet
@@ -14,8 +14,8 @@ std::uint64_t homes::dealt_before(std::uint16_t context) const {
 }
 
 void homes::note_highest_old(const snapshot& now) const {
-  for (std::uint16_t context = 0; context < dealt_before_.size(); ++context)
-    dealt_before_[context] = read_number(now, table::meta, dealt_before_key(context)).value_or(0) + 1;
+  for (std::uint16_t context = 0; context < allocated_before_.size(); ++context)
+    allocated_before_[context] = read_number(now, table::meta, allocated_before_key(context)).value_or(0) + 1;
 }
 
 shard_id homes::of(std::uint16_t context, std::uint64_t id) const {
@@ -34,7 +34,7 @@ std::string homes::list_old(const snapshot& now, std::size_t contexts) {
   std::string out;
   const auto at = now.open(table::state);
   for (std::uint16_t context = 0; context < contexts; ++context) {
-    const auto highest = read_number(now, table::meta, dealt_before_key(context)).value_or(0);
+    const auto highest = read_number(now, table::meta, allocated_before_key(context)).value_or(0);
     std::string bits(highest / 8 + 1, '\0');
     for (const auto& where : {collection_ref{false, context}, archive_of(context)}) {
       const auto last = row_key(where, highest);
@@ -50,7 +50,7 @@ std::string homes::list_old(const snapshot& now, std::size_t contexts) {
 }
 
 void homes::learn(shard_id first, const std::function<std::string(shard_id)>& listed) {
-  std::vector<std::vector<std::uint8_t>> found(dealt_before_.size());
+  std::vector<std::vector<std::uint8_t>> found(allocated_before_.size());
   bool has_any = true;
   for (shard_id n = 0; n < shards_ && has_any; ++n) {
     const auto shard = (first + n) % shards_;
@@ -67,7 +67,7 @@ void homes::learn(shard_id first, const std::function<std::string(shard_id)>& li
     }
   }
   learnt_ = std::move(found);
-  for (std::size_t context = 0; context < learnt_.size(); ++context) dealt_before_[context] = learnt_[context].size();
+  for (std::size_t context = 0; context < learnt_.size(); ++context) allocated_before_[context] = learnt_[context].size();
   has_learnt_ = true;
 }
 

@@ -1,4 +1,4 @@
-// In which shard an aggregate lives. Its number says so, unless that was dealt when the data were in another number of shards
+// In which shard an aggregate lives. Its number says so, unless that was allocated when the data were in another number of shards
 // (storage/maintenance/redistribution.hpp): then it is looked for in all of them. Such aggregates never move.
 //
 // Thread-safe.
@@ -21,12 +21,12 @@ class homes {
   using states = std::function<const store&(shard_id)>;
   /// `state_of`: each shard's state. It may be empty at first.
   homes(states state_of, shard_id shards, std::size_t contexts)
-      : state_of_(std::move(state_of)), shards_(shards), dealt_before_(contexts) {}
+      : state_of_(std::move(state_of)), shards_(shards), allocated_before_(contexts) {}
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
   /// Its number alone does not say where it lives.
-  bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= dealt_before(context); }
+  bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
   /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
   void note_highest_old(const snapshot& now) const;
@@ -38,12 +38,12 @@ class homes {
   bool has_learnt() const noexcept { return has_learnt_; }
 
  private:
-  std::uint64_t dealt_before(std::uint16_t context) const;
+  std::uint64_t allocated_before(std::uint16_t context) const;
 
   const states state_of_;
   const shard_id shards_;
-  mutable std::vector<std::atomic<std::uint64_t>> dealt_before_;  // by context: the highest number that is old, + 1; 0: not known yet
-  std::vector<std::vector<std::uint8_t>> learnt_;                 // by context and old number: its shard, + 1; 0: nobody is there
+  mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
+  std::vector<std::vector<std::uint8_t>> learnt_;                     // by context and old number: its shard, + 1; 0: nobody is there
   std::atomic<bool> has_learnt_{false};
 };
 

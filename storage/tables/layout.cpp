@@ -225,7 +225,7 @@ std::string unique_key(std::uint16_t context, std::string_view key) {
 std::string_view next_sequence_key() noexcept { return "sequence"; }
 std::string counter_key(std::uint16_t context) { return meta_key("counter", context); }
 std::string_view chain_key() noexcept { return "chain"; }
-std::string dealt_before_key(std::uint16_t context) { return meta_key("dealtBefore", context); }
+std::string allocated_before_key(std::uint16_t context) { return meta_key("dealtBefore", context); }
 std::string row_count_key(collection_ref c) { return meta_key(c.view ? "rows/view" : "rows/state", c.index); }
 std::string view_number_key(std::uint16_t view) { return meta_key("viewnumber", view); }
 std::string checkpoint_key(std::uint16_t context) { return meta_key("checkpoint", context); }

@@ -83,7 +83,7 @@ std::string_view next_sequence_key() noexcept;   ///< the first sequence that no
 std::string_view chain_key() noexcept;           ///< where the chain of the journal's records ends → fixed64 sequence, fixed64 checksum
 std::string counter_key(std::uint16_t context);  ///< highest number allocated → number_key
 /// The highest number that was allocated when the data were in another number of shards → number_key.
-std::string dealt_before_key(std::uint16_t context);
+std::string allocated_before_key(std::uint16_t context);
 std::string row_count_key(collection_ref c);        ///< rows of a collection → number_key
 std::string view_number_key(std::uint16_t view);    ///< highest row number allocated in a view → number_key
 std::string checkpoint_key(std::uint16_t context);  ///< where a context's projector stands

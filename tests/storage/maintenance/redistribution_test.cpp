@@ -1,6 +1,4 @@
 // Data that are put into another number of shards, and back.
-#include "storage/maintenance/redistribution.hpp"
-
 #include <algorithm>
 #include <catch2/catch.hpp>
 

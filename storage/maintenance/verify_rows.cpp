@@ -1,0 +1,458 @@
+// The checks of `verify` that make rows again from the journal: of aggregates, with their index entries and kept answers, and of views.
+#include <algorithm>
+#include <unordered_map>
+
+#include "storage/maintenance/verify_parts.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+// Aggregates folded from their records, and compared with their rows, index entries and kept answers.
+//
+// An aggregate is in memory from its first record to that which its row names as its last; then it is compared and let go. Where more
+// than `aggregates_max` are under way at once, half of them are left to another walk through the journal, by their hash.
+class aggregates_check final : public rows_check {
+ public:
+  aggregates_check(const verify_scope& in, std::size_t aggregates_max) : in_(in), aggregates_max_(aggregates_max) {}
+
+  void take(const std::shared_ptr<const journal_record>& record) override {
+    const auto& r = *record;
+    if (r.events.empty() && !r.idempotency) return;  // bookkeeping: it leaves the row as it is
+    if (r.subject.context >= in_.system.contexts.size() || in_.system.contexts[r.subject.context].state == nullptr) {
+      if (first_walk_)
+        in_.fault(place_of(r) + " names context " + std::to_string(r.subject.context) + ", which has no aggregates in this system.");
+      return;
+    }
+    auto* const a = find(r);
+    if (a == nullptr) return;
+    const bool seen_before = r.sequence < now_.from;
+    if (!seen_before) check_order(*a, r);
+    try {
+      fold(in_.system.contexts[r.subject.context], a->state.get(), r.events);
+    } catch (const std::exception& e) {
+      if (!seen_before) in_.fault(place_of(r) + " cannot be folded: " + e.what() + ".");
+    }
+    a->version = r.version;
+    a->last = r.sequence;
+    if (r.idempotency && !seen_before) in_.guarded([&] { check_idempotency(*a, r); });
+    const name who{r.subject.context, r.subject.id};
+    if (a->last == a->row_names) {
+      if (!seen_before) complete(who, *a);
+      aggregates_.erase(who);
+    } else if (aggregates_.size() > aggregates_max_ && now_.bits < share::bits_max) {
+      put_half_off(r.sequence);
+    }
+  }
+
+  bool finish() override {
+    for (const auto& [who, a] : aggregates_) complete(who, a);
+    aggregates_.clear();
+    first_walk_ = false;
+    if (put_off_.empty()) return false;
+    now_ = put_off_.back();
+    put_off_.pop_back();
+    return true;
+  }
+
+ private:
+  struct aggregate {
+    std::shared_ptr<void> state;
+    std::string key;
+    std::uint64_t version = 0;
+    std::uint64_t last = 0;       // sequence of the record that wrote its row
+    std::uint64_t row_names = 0;  // the one that its row names as the last; 0: none that can be read
+  };
+  using name = std::pair<std::uint16_t, std::uint64_t>;  // context, number
+  struct name_hash {
+    std::size_t operator()(const name& n) const noexcept {
+      const auto mixed = (n.second ^ (static_cast<std::uint64_t>(n.first) << 48U)) * 0x9E3779B97F4A7C15ULL;
+      return static_cast<std::size_t>(mixed ^ mixed >> 32U);
+    }
+  };
+  // Those whose hash ends with these bits. What was complete before `from` has been compared by an earlier walk.
+  struct share {
+    unsigned bits = 0;
+    std::size_t ending = 0;
+    std::uint64_t from = 0;
+    static constexpr unsigned bits_max = 60;
+    bool has(std::size_t hash) const noexcept { return (hash & ((std::size_t{1} << bits) - 1)) == ending; }
+  };
+
+  // Nothing where another walk sees to it, or where the row names an earlier record as its last.
+  aggregate* find(const journal_record& r) {
+    const name who{r.subject.context, r.subject.id};
+    if (!now_.has(name_hash{}(who))) return nullptr;
+    if (const auto known = aggregates_.find(who); known != aggregates_.end()) return &known->second;
+    const auto& context = in_.system.contexts[who.first];
+    const auto row_names = last_in_row(context, who.second);
+    if (row_names != 0 && row_names < r.sequence && r.previous != 0) {
+      if (r.sequence >= now_.from)
+        in_.fault("The state row of " + in_.name_of(who.first, who.second) + " names record " + std::to_string(row_names) +
+                  " as its last, the journal has " + place_of(r) + ".");
+      return nullptr;
+    }
+    return &aggregates_.emplace(who, aggregate{context.state->make(), r.subject.key, 0, 0, row_names}).first->second;
+  }
+
+  void put_half_off(std::uint64_t at) {
+    share other{now_.bits + 1, now_.ending | std::size_t{1} << now_.bits, std::max(now_.from, at + 1)};
+    ++now_.bits;
+    std::erase_if(aggregates_, [&](const auto& a) { return other.has(name_hash{}(a.first)); });
+    put_off_.push_back(other);
+  }
+
+  void complete(const name& who, const aggregate& a) {
+    ++in_.report.aggregates;
+    in_.guarded([&] { compare(who, a); });
+  }
+
+  std::uint64_t last_in_row(const context_declaration& context, std::uint64_t id) const try {
+    auto row = in_.now.get(table::state, row_key({false, context.index}, id));
+    if (!row && context.archived) row = in_.now.get(table::state, row_key(archive_of(context.index), id));
+    return row ? decode_row_header(*row).sequence : 0;
+  } catch (const std::exception&) {  // told of when it is compared
+    return 0;
+  }
+
+  void check_order(const aggregate& a, const journal_record& r) const {
+    const auto who = in_.name_of(r.subject.context, r.subject.id);
+    if (r.previous != a.last)
+      in_.fault(place_of(r) + " says that " + who + " wrote record " + std::to_string(r.previous) + " before it, but that was record " +
+                std::to_string(a.last) + ".");
+    if (r.version != a.version + r.events.size())
+      in_.fault(place_of(r) + " brings " + who + " from version " + std::to_string(a.version) + " to " + std::to_string(r.version) +
+                " with " + std::to_string(r.events.size()) + " events.");
+  }
+
+  void check_idempotency(const aggregate& a, const journal_record& r) {
+    const auto stored = in_.now.get(table::idempotency, as_bytes(r.idempotency->key));
+    const auto of = "The idempotency key of " + place_of(r);
+    if (!stored) {
+      if (!key_may_be_forgotten(in_.now, r.sequence, r.at)) in_.fault(of + " is missing.");
+      return;
+    }
+    try {
+      const auto entry = decode_idempotency(*stored);
+      const auto sequence = decode_row_header(entry.row_bytes).sequence;
+      if (sequence > r.sequence) return;  // the key was used again when it had grown too old: that record has its own check
+      ++in_.totals.idempotency_keys;
+      const auto& type = *in_.system.contexts[r.subject.context].state;
+      const bool same_answer =
+          entry.context == r.subject.context && entry.id == r.subject.id && sequence == r.sequence &&
+          encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
+              encode_row({0, a.version}, value(type, a.state));
+      if (!same_answer || entry.fingerprint != r.idempotency->fingerprint || entry.at != r.at)
+        in_.fault(of + " keeps another answer than the journal's.");
+    } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
+  }
+
+  void compare(const name& who, const aggregate& a) {
+    const auto& context = in_.system.contexts[who.first];
+    const value state(*context.state, a.state);
+    const bool archived = a.version > 0 && context.archived && context.archived(state.data());
+    const auto where = archived ? archive_of(who.first) : collection_ref{false, who.first};
+    const bool in_collection = a.version > 0 && !archived;
+    ++in_.totals.state_rows;
+    if (in_collection) ++in_.totals.collection_rows[who.first];
+    in_.guarded([&] { compare_indexes(context, who, a, state, in_collection); });
+
+    const auto bytes = in_.now.get(table::state, row_key(where, who.second));
+    if (!bytes)
+      return in_.fault(in_.name_of(who.first, who.second) + " has no state row" + (archived ? " among those that are gone" : "") +
+                       ", but " + std::to_string(a.version) + " events in the journal.");
+    ++in_.report.rows;
+    compare_row(context, who, a, state, *bytes);
+  }
+
+  void compare_row(const context_declaration& context, const name& who, const aggregate& a, const value& state,
+                   std::string_view bytes) const {
+    if (encode_row({a.last, a.version}, state) == bytes) return;
+    const auto of = "The state row of " + in_.name_of(who.first, who.second);
+    try {
+      const auto header = decode_row_header(bytes);
+      if (header.version != a.version)
+        in_.fault(of + " has version " + std::to_string(header.version) + ", the journal leads to " + std::to_string(a.version) + ".");
+      else if (header.sequence != a.last)
+        in_.fault(of + " names record " + std::to_string(header.sequence) + " as its last, the journal has record " +
+                  std::to_string(a.last) + ".");
+      // Written before a field was added, the bytes may differ while every field is the same. Values are not told: they may be personal.
+      const auto row = decode_row(*context.state, who.second, bytes).row;
+      for (const auto& f : context.state->fields)
+        if (f.get(row.data()) != f.get(state.data()))
+          in_.fault(of + " has another '" + std::string(f.name) + "' than the journal leads to.");
+    } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
+  }
+
+  void compare_indexes(const context_declaration& context, const name& who, const aggregate& a, const value& state, bool in_collection) {
+    if (in_collection) {
+      for (const auto& key : index_keys({false, who.first}, *context.resource, who.second, state)) {
+        const auto finder = owner_of(key).finder;
+        const bool is_there = in_.now.get(table::index, key).has_value();
+        if (!is_there && finder >= finders_indexed(in_.now, *context.resource)) continue;  // it is made at the next start
+        ++in_.totals.index_entries;
+        if (!is_there)
+          in_.fault(in_.name_of(who.first, who.second) + " is missing from the index of '" + context.resource->finders[finder].name + "'.");
+      }
+    }
+    if (a.key.empty() || a.version == 0) return;
+    ++in_.totals.index_entries;
+    if (read_number(in_.now, table::index, unique_key(who.first, a.key)) != who.second)
+      in_.fault(in_.name_of(who.first, who.second) + " is not the one that is found under its key.");
+  }
+
+  const verify_scope& in_;
+  const std::size_t aggregates_max_;
+  bool first_walk_ = true;
+  share now_;
+  std::vector<share> put_off_;
+  std::unordered_map<name, aggregate, name_hash> aggregates_;
+};
+
+constexpr std::size_t records_per_write = 5000;
+
+// Where the context's projector stands; whatever comes later is not in its rows yet.
+std::uint64_t position_of(const snapshot& s, std::uint16_t context) {
+  const auto bytes = s.get(table::meta, checkpoint_key(context));
+  return bytes ? wire::reader(*bytes).varint() : 0;
+}
+
+bool concerns(const system_declaration& system, std::uint16_t context, const journal_record& r) {
+  for (const auto& v : system.views)
+    if (v.context == context)
+      for (const auto& e : r.events)
+        if (v.projection_of(e.type()) != nullptr) return true;
+  return false;
+}
+
+using maybe_bytes = std::optional<std::string_view>;
+
+// Steps through what two stores hold below a prefix; `differ(key, made, kept)`, where one of them may be absent. Returns how many
+// are kept.
+template <class Differ>
+std::uint64_t walk_both(const verify_scope& in, cursor& made, cursor& kept, const std::string& prefix, Differ differ) {
+  const auto inside = [&](const cursor& c) { return c.key().starts_with(prefix); };
+  bool m = made.seek(prefix) && inside(made), k = kept.seek(prefix) && inside(kept);
+  std::uint64_t n = 0;
+  while (m || k) {
+    const auto order = !m ? 1 : !k ? -1 : made.key().compare(kept.key());
+    if (order < 0)
+      differ(made.key(), made.value(), maybe_bytes{});
+    else if (order > 0)
+      in.guarded([&] { differ(kept.key(), maybe_bytes{}, kept.value()); });
+    else
+      in.guarded([&] { differ(made.key(), made.value(), kept.value()); });
+    if (order >= 0) ++n;
+    if (order <= 0) m = made.next() && inside(made);
+    if (order >= 0) k = kept.next() && inside(kept);
+  }
+  return n;
+}
+
+// Only the fields: a view's row versions depend on how its changes were gathered into writes.
+bool same_fields(const record_type& type, std::string_view a, std::string_view b) {
+  const auto fields_of = [&](std::string_view bytes) { return encode_row({0, 0}, decode_row(type, 0, bytes).row); };
+  return fields_of(a) == fields_of(b);
+}
+
+// The views, made again in memory.
+class view_check final : public rows_check {
+ public:
+  explicit view_check(const verify_scope& in) : in_(in), scratch_(make_memory_store({~0ULL})) {
+    {
+      const auto tx = scratch_->write();
+      put_shard_place(*tx, read_shard_place(in.now));  // views number their rows by it
+      tx->commit();
+    }
+    writer_ = std::make_unique<journal_writer>(*scratch_, in.system.contexts.size());
+    for (const auto& c : in.system.contexts) {
+      const bool has_views =
+          std::any_of(in.system.views.begin(), in.system.views.end(), [&](const auto& v) { return v.context == c.index; });
+      if (has_views)
+        in.guarded([&] {
+          contexts_.push_back(
+              {c.index, position_of(in.now, c.index), std::make_unique<projection>(in.system, c.index, *scratch_, in.types)});
+        });
+    }
+  }
+
+  void take(const std::shared_ptr<const journal_record>& r) override {
+    for (auto& c : contexts_) {
+      if (r->sequence >= c.position) {
+        if (concerns(in_.system, c.index, *r)) ++in_.report.view_records_behind;
+        continue;
+      }
+      if (!c.views) continue;
+      try {
+        c.views->apply(r);
+      } catch (const std::exception& e) {
+        in_.fault("The views of '" + in_.system.contexts[c.index].name + "' cannot take in " + place_of(*r) +
+                  " and were not compared: " + e.what() + ".");
+        c.views.reset();
+      }
+    }
+    if (++unwritten_ == records_per_write) write_down();
+  }
+
+  bool finish() override {
+    write_down();
+    for (const auto& v : in_.system.views)
+      if (is_compared(v)) in_.guarded([&] { compare(v); });
+    in_.guarded([&] { in_.totals.index_entries += compare_index(); });
+    return false;
+  }
+
+ private:
+  struct one_context {
+    std::uint16_t index;
+    std::uint64_t position;             // records from here on are not in its rows yet
+    std::unique_ptr<projection> views;  // empty: it could not take in a record, so there is nothing to compare
+  };
+
+  void write_down() {
+    unwritten_ = 0;
+    // All let go of what they read before anything is written: of a table that somebody reads, the store in memory makes a copy.
+    std::vector<commit_item> items;
+    for (auto& c : contexts_)
+      if (c.views)
+        if (auto item = c.views->take()) items.push_back(std::move(*item));
+    writer_->write(items);
+  }
+
+  void compare(const view_declaration& view) {
+    const collection_ref where{true, view.index};
+    const auto made = scratch_->read();
+    const auto of = [&](std::string_view key) { return "The view row " + view.name + "/" + std::to_string(tail_number(key)); };
+    const auto differ = [&](std::string_view key, maybe_bytes m, maybe_bytes k) {
+      if (!k) return in_.fault(of(key) + " is missing.");
+      if (!m) return in_.fault(of(key) + " is not what the journal leads to: there should be none.");
+      if (!same_fields(*view.resource.row, *m, *k)) in_.fault(of(key) + " is not what the journal leads to.");
+    };
+    in_.report.view_rows += walk_both(in_, *made->open(table::views), *in_.now.open(table::views), collection_prefix(where), differ);
+    for (const auto& key : {row_count_key(where), view_number_key(where.index)})
+      if (read_number(*made, table::meta, key).value_or(0) != read_number(in_.now, table::meta, key).value_or(0))
+        in_.fault("The number '" + key + "' of view '" + view.name + "' is not what the journal leads to.");
+  }
+
+  // Returns how many entries the views have.
+  std::uint64_t compare_index() {
+    std::uint64_t entries = 0;
+    const auto made = scratch_->read();
+    const auto of = [&](const index_owner& owner, std::string_view key) {
+      return "The view row " + in_.system.views[owner.index].name + "/" + std::to_string(tail_number(key));
+    };
+    const auto kept = in_.now.open(table::index);
+    for (bool there = kept->seek({}); there; there = kept->next()) {
+      const auto owner = owner_of(kept->key());
+      if (owner.kind != 'v') continue;
+      ++entries;
+      if (owner.index >= in_.system.views.size()) {
+        in_.fault("A finder's index has an entry of a view that the system does not have.");
+        continue;
+      }
+      if (is_compared(in_.system.views[owner.index]) && !made->get(table::index, kept->key()))
+        in_.fault(of(owner, kept->key()) + " is in a finder's index where it does not belong.");
+    }
+    const auto expected = made->open(table::index);
+    for (bool there = expected->seek({}); there; there = expected->next()) {
+      const auto owner = owner_of(expected->key());
+      const auto& view = in_.system.views[owner.index];
+      if (is_compared(view) && !in_.now.get(table::index, expected->key()) && owner.finder < finders_indexed(in_.now, view.resource))
+        in_.fault(of(owner, expected->key()) + " is missing from one of its finders' indexes.");
+    }
+    return entries;
+  }
+
+  bool is_compared(const view_declaration& view) const {
+    return std::any_of(contexts_.begin(), contexts_.end(), [&](const auto& c) { return c.index == view.context && c.views != nullptr; });
+  }
+
+  const verify_scope& in_;
+  std::unique_ptr<store> scratch_;
+  std::unique_ptr<journal_writer> writer_;
+  std::vector<one_context> contexts_;
+  std::size_t unwritten_ = 0;
+};
+
+// The row's last record is there and is about it.
+bool has_history(const verify_scope& in, std::uint16_t context, std::uint64_t id, std::string_view row_bytes) {
+  const auto r = read_record(in.now, decode_row_header(row_bytes).sequence, in.types);
+  return r && r->subject.context == context && r->subject.id == id;
+}
+
+void name_strange_rows(const verify_scope& in) {
+  const auto at = in.now.open(table::state);
+  for (bool there = at->seek({}); there; there = at->next()) {
+    const auto id = tail_number(at->key());
+    const auto place = static_cast<std::uint16_t>(static_cast<std::uint8_t>(at->key()[0]) << 8U | static_cast<std::uint8_t>(at->key()[1]));
+    const auto context = static_cast<std::uint16_t>(place & 0x7FFFU);
+    const auto of = "The state row of " + in.name_of(context, id);
+    if (!has_history(in, context, id, at->value()))
+      in.fault(of + " has no record in the journal.");
+    else if (place == context && in.now.get(table::state, row_key(archive_of(context), id)))
+      in.fault(of + " is there twice: in its collection and among those that are gone.");
+  }
+}
+
+// An entry of a finder must be one of those that its row makes.
+void name_strange_index_entries(const verify_scope& in) {
+  const auto at = in.now.open(table::index);
+  for (bool there = at->seek({}); there; there = at->next()) {
+    const auto owner = owner_of(at->key());
+    if (owner.kind != 's') continue;
+    if (owner.index >= in.system.contexts.size() || !in.system.contexts[owner.index].resource) {
+      in.fault("A finder's index has an entry of a context that the system does not have.");
+      continue;
+    }
+    const auto& context = in.system.contexts[owner.index];
+    const collection_ref here{false, context.index};
+    const auto id = tail_number(at->key());
+    const auto row = in.now.get(table::state, row_key(here, id));
+    const auto keys = row ? index_keys(here, *context.resource, id, decode_row(*context.state, id, *row).row) : std::vector<std::string>{};
+    if (std::find(keys.begin(), keys.end(), at->key()) == keys.end())
+      in.fault("A finder's index has an entry of " + in.name_of(context.index, id) + " that its row does not make.");
+  }
+}
+
+void check_row_counts(const verify_scope& in) {
+  for (const auto& context : in.system.contexts) {
+    const auto rows = in.totals.collection_rows[context.index];
+    const auto counted = read_number(in.now, table::meta, row_count_key({false, context.index})).value_or(0);
+    if (counted != rows)
+      in.fault("The count of '" + context.name + "' says " + std::to_string(counted) + " rows, the journal leads to " +
+               std::to_string(rows) + ".");
+  }
+}
+
+}  // namespace
+
+std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max) {
+  return std::make_unique<aggregates_check>(in, aggregates_max);
+}
+
+std::unique_ptr<rows_check> make_view_check(const verify_scope& in) { return std::make_unique<view_check>(in); }
+
+void check_totals(const verify_scope& in) {
+  const auto& totals = in.totals;
+  in.guarded([&] { check_row_counts(in); });
+  const auto count = [&](table t, std::uint64_t expected, const std::string& what) {
+    const auto there = in.now.count(t);
+    if (there != expected)
+      in.fault("There are " + std::to_string(there) + " " + what + ", the journal leads to " + std::to_string(expected) + ".");
+    return there;
+  };
+  in.guarded([&] {
+    if (count(table::state, totals.state_rows, "state rows") != totals.state_rows) name_strange_rows(in);
+  });
+  in.guarded([&] {
+    in.report.index_entries = count(table::index, totals.index_entries, "index entries");
+    if (in.report.index_entries != totals.index_entries) name_strange_index_entries(in);
+  });
+  in.guarded([&] { in.report.idempotency_keys = count(table::idempotency, totals.idempotency_keys, "idempotency keys"); });
+}
+
+}  // namespace crema::storage
