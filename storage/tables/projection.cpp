@@ -5,6 +5,7 @@
 
 #include "storage/tables/format.hpp"
 #include "storage/tables/used_numbers.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 

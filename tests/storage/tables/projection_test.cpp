@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "storage/tables/queries.hpp"
+#include "storage/write_set.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::projection_test {
