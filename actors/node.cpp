@@ -5,11 +5,10 @@
 #include <caf/send.hpp>
 #include <filesystem>
 
-#include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/relay.hpp"
 #include "actors/node_parts.hpp"
 #include "actors/runtime/taking_turns.hpp"
-#include "actors/supervision/root_supervisor.hpp"
+#include "actors/supervision/supervisor.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/tables/format.hpp"
@@ -94,7 +93,7 @@ void node::start() {
   p.shared->dispatcher.count_stored();
   p.journal->add_listener([&s = *p.shared](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!p.given.by_hand) p.journal->start();
-  p.root = p.actors->spawn<root_supervisor>(*p.shared, p.given.sink, [&p](const std::string& why) { p.give_up(why); });
+  p.root = spawn_root_supervisor(*p.actors, *p.shared, p.given.sink, [&p](const std::string& why) { p.give_up(why); });
   p.show_metrics();
   if (p.given.copy)
     p.copier = std::make_unique<view_copier>(*p.given.system, *p.given.store, p.shared->history, *p.given.copy, *p.given.metrics);

@@ -64,7 +64,7 @@ class node final : public front_door {
   /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. Whoever merges the events of all
   /// shards waits for this one until then.
   void skip_to(std::uint64_t next_offset);
-  /// Messages of another shard for aggregates of this one. `done` as in actors/messaging/arrivals.hpp.
+  /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/relay.hpp.
   void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);
   /// Of what this shard has sent.
   void take_receipt(const batch_receipt& r);

@@ -2,9 +2,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
-#include "actors/background/fault_keeper.hpp"
 #include "actors/node_parts.hpp"
-#include "actors/runtime/jumping_clock.hpp"
+#include "actors/runtime/faults.hpp"
 #include "base/telemetry/log.hpp"
 
 namespace crema::actors {

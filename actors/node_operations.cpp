@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/node_parts.hpp"
-#include "actors/supervision/root_supervisor.hpp"
+#include "actors/supervision/supervisor.hpp"
 #include "behaviors/core/json.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"

@@ -1,4 +1,18 @@
-#include "actors/background/fault_keeper.hpp"
+// Carries what comes by a link with a fault, and ends faults whose time has passed. A child of the root, where faults are enabled.
+//
+// Problem: messages between two contexts are to be lost, late, doubled and out of order, while the order of each sender and receiver
+// holds and nothing durable is lost. Solution: while a link has a fault, all that goes by links comes here. What is held up holds up
+// those of the same sender and receiver behind it; what was dropped is sent again a little later, as it still is in the outbox, and
+// asks that were dropped run into their deadline. Killing this actor loses nothing: its deliveries come back.
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "actors/background/background.hpp"
 
 namespace crema::actors {
 
@@ -22,138 +36,165 @@ delivery_ptr copy_of(const delivery& d) {
   c->ref = d.ref;
   return c;
 }
-}  // namespace
 
-fault_keeper::fault_keeper(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
+class fault_keeper : public base_actor {
+ public:
+  fault_keeper(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
 
-caf::behavior fault_keeper::make_behavior() {
-  tick();
-  return handle([this](detoured& d) { receive(std::move(d)); }, [this](faults_changed) { look(); },
-                [this](look_around) {
-                  ticking_ = false;
-                  look();
-                });
-}
-
-// From here on nothing takes the detour, and what is on it comes back, each pair's in its order.
-void fault_keeper::on_exit() {
-  shared_.directory.fault_keeper.set({});
-  for (auto& [key, at] : lines_) {
-    at.first = {};
-    while (!at.behind.empty()) at.behind.pop_front();
+  caf::behavior make_behavior() override {
+    tick();
+    return handle([this](detoured& d) { receive(std::move(d)); }, [this](faults_changed) { look(); },
+                  [this](look_around) {
+                    ticking_ = false;
+                    look();
+                  });
   }
-  lines_.clear();
-  lost_.clear();
-}
 
-fault_keeper::pair_key fault_keeper::key_of(const delivery& d) {
-  return {d.from.context, d.from.id, d.from.key, d.to.context, d.to.id, d.to.key};
-}
-
-void fault_keeper::receive(detoured d) {
-  const auto key = key_of(*d.what);
-  if (const auto at = lines_.find(key); at != lines_.end()) return at->second.behind.push_back(std::move(d));
-  if (const auto slow_one = to_be_overtaken_.find(link_of(*d.what)); slow_one != to_be_overtaken_.end()) {
-    const auto overtaken = lines_.find(slow_one->second);
-    to_be_overtaken_.erase(slow_one);
-    pass(std::move(d));
-    if (overtaken != lines_.end()) go_on(overtaken);
-    return;
+  // From here on nothing takes the detour, and what is on it comes back, each pair's in its order.
+  void on_exit() override {
+    shared_.directory.fault_keeper.set({});
+    for (auto& [key, at] : lines_) {
+      at.first = {};
+      while (!at.behind.empty()) at.behind.pop_front();
+    }
+    lines_.clear();
+    lost_.clear();
   }
-  line at;
-  if (!held_up(d, at)) return;
-  at.first = std::move(d);
-  lines_.emplace(key, std::move(at));
-  tick();
-}
 
-// Asks the board. False: it was passed on, or is lost.
-bool fault_keeper::held_up(detoured& d, line& at) {
-  const auto now = shared_.time.steady_ms();
-  const auto hit = shared_.faults.at_link(d.what->from.context, d.what->to.context, now);
-  if (!hit) {
-    pass(std::move(d));
-    return false;
-  }
-  shared_.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
-  at.fault = hit->fault;
-  at.dropped = false;
-  at.due_ms = now + hit->delay_ms;
-  switch (hit->kind) {
-    case fault_kind::repeat: pass_twice(std::move(d)); return false;
-    case fault_kind::drop:
-      if (d.what->kind == delivery_kind::ask) {
-        const auto deadline = d.what->deadline_ms;
-        lost_.emplace(deadline, std::move(d));
-        tick();
-        return false;
-      }
-      at.dropped = true;
-      at.due_ms = now + send_again_after_ms;
-      return true;
-    case fault_kind::reorder: to_be_overtaken_[link_of(*d.what)] = key_of(*d.what); return true;
-    default: return true;
-  }
-}
+  const char* name() const override { return "crema.faults"; }
 
-// The first of a line goes on, and those behind it as far as nothing holds them up.
-void fault_keeper::go_on(lines::iterator at) {
-  auto& l = at->second;
-  bool judged = !l.dropped;
-  for (;;) {
-    auto d = std::move(l.first);
-    if (judged) {
+ private:
+  // Sender and receiver: within such a pair the order holds.
+  using pair_key = std::tuple<std::uint16_t, std::uint64_t, std::string, std::uint16_t, std::uint64_t, std::string>;
+  using link = std::pair<std::uint16_t, std::uint16_t>;
+  struct line {
+    detoured first;           // held up
+    std::uint64_t fault = 0;  // by which
+    std::int64_t due_ms = 0;
+    bool dropped = false;  // when it is due it is sent again, and may be dropped again
+    std::deque<detoured> behind;
+  };
+  using lines = std::map<pair_key, line>;
+
+  static pair_key key_of(const delivery& d) { return {d.from.context, d.from.id, d.from.key, d.to.context, d.to.id, d.to.key}; }
+
+  void receive(detoured d) {
+    const auto key = key_of(*d.what);
+    if (const auto at = lines_.find(key); at != lines_.end()) return at->second.behind.push_back(std::move(d));
+    if (const auto slow_one = to_be_overtaken_.find(link_of(*d.what)); slow_one != to_be_overtaken_.end()) {
+      const auto overtaken = lines_.find(slow_one->second);
+      to_be_overtaken_.erase(slow_one);
       pass(std::move(d));
-    } else if (held_up(d, l)) {
-      l.first = std::move(d);
+      if (overtaken != lines_.end()) go_on(overtaken);
       return;
     }
-    judged = false;
-    if (l.behind.empty()) break;
-    l.first = std::move(l.behind.front());
-    l.behind.pop_front();
+    line at;
+    if (!held_up(d, at)) return;
+    at.first = std::move(d);
+    lines_.emplace(key, std::move(at));
+    tick();
   }
-  lines_.erase(at);
-}
 
-// The watch ends after the delivery is in its receiver's mailbox: who sends past the detour from then on is behind it.
-void fault_keeper::pass(detoured d) { shared_.dispatcher.hand_over(std::move(d.what)); }
-
-void fault_keeper::pass_twice(detoured d) {
-  auto again = copy_of(*d.what);
-  ++shared_.contexts[again->to.context].mailbox;
-  d.what->may_come_twice = again->may_come_twice = true;
-  shared_.dispatcher.hand_over(std::move(d.what));
-  shared_.dispatcher.hand_over(std::move(again));
-}
-
-void fault_keeper::look() {
-  const auto now = shared_.time.steady_ms();
-  shared_.faults.expire(now);
-  for (auto at = lines_.begin(); at != lines_.end();) {
-    const auto next = std::next(at);
-    const auto& l = at->second;
-    if (l.due_ms <= now || !shared_.faults.lasts(l.fault, now)) {
-      const auto overtaken = to_be_overtaken_.find(link_of(*l.first.what));
-      if (overtaken != to_be_overtaken_.end() && overtaken->second == at->first) to_be_overtaken_.erase(overtaken);
-      go_on(at);
+  // Asks the board. False: it was passed on, or is lost.
+  bool held_up(detoured& d, line& at) {
+    const auto now = shared_.time.steady_ms();
+    const auto hit = shared_.faults.at_link(d.what->from.context, d.what->to.context, now);
+    if (!hit) {
+      pass(std::move(d));
+      return false;
     }
-    at = next;
+    shared_.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
+    at.fault = hit->fault;
+    at.dropped = false;
+    at.due_ms = now + hit->delay_ms;
+    switch (hit->kind) {
+      case fault_kind::repeat: pass_twice(std::move(d)); return false;
+      case fault_kind::drop:
+        if (d.what->kind == delivery_kind::ask) {
+          const auto deadline = d.what->deadline_ms;
+          lost_.emplace(deadline, std::move(d));
+          tick();
+          return false;
+        }
+        at.dropped = true;
+        at.due_ms = now + send_again_after_ms;
+        return true;
+      case fault_kind::reorder: to_be_overtaken_[link_of(*d.what)] = key_of(*d.what); return true;
+      default: return true;
+    }
   }
-  while (!lost_.empty() && lost_.begin()->first <= now) {
-    auto d = std::move(lost_.begin()->second);
-    lost_.erase(lost_.begin());
-    shared_.dispatcher.refuse(*d.what,
-                              rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost."));
-  }
-  tick();
-}
 
-void fault_keeper::tick() {
-  const bool busy = !lines_.empty() || !lost_.empty();
-  if (ticking_ || (!busy && !shared_.faults.next_end_ms())) return;
-  ticking_ = true;
-  send_after(this, busy ? tick_busy : tick_idle, look_around{});
-}
+  // The first of a line goes on, and those behind it as far as nothing holds them up.
+  void go_on(lines::iterator at) {
+    auto& l = at->second;
+    bool judged = !l.dropped;
+    for (;;) {
+      auto d = std::move(l.first);
+      if (judged) {
+        pass(std::move(d));
+      } else if (held_up(d, l)) {
+        l.first = std::move(d);
+        return;
+      }
+      judged = false;
+      if (l.behind.empty()) break;
+      l.first = std::move(l.behind.front());
+      l.behind.pop_front();
+    }
+    lines_.erase(at);
+  }
+
+  // The watch ends after the delivery is in its receiver's mailbox: who sends past the detour from then on is behind it.
+  void pass(detoured d) { shared_.dispatcher.hand_over(std::move(d.what)); }
+
+  void pass_twice(detoured d) {
+    auto again = copy_of(*d.what);
+    ++shared_.contexts[again->to.context].mailbox;
+    d.what->may_come_twice = again->may_come_twice = true;
+    shared_.dispatcher.hand_over(std::move(d.what));
+    shared_.dispatcher.hand_over(std::move(again));
+  }
+
+  void look() {
+    const auto now = shared_.time.steady_ms();
+    shared_.faults.expire(now);
+    for (auto at = lines_.begin(); at != lines_.end();) {
+      const auto next = std::next(at);
+      const auto& l = at->second;
+      if (l.due_ms <= now || !shared_.faults.lasts(l.fault, now)) {
+        const auto overtaken = to_be_overtaken_.find(link_of(*l.first.what));
+        if (overtaken != to_be_overtaken_.end() && overtaken->second == at->first) to_be_overtaken_.erase(overtaken);
+        go_on(at);
+      }
+      at = next;
+    }
+    while (!lost_.empty() && lost_.begin()->first <= now) {
+      auto d = std::move(lost_.begin()->second);
+      lost_.erase(lost_.begin());
+      shared_.dispatcher.refuse(
+          *d.what, rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost."));
+    }
+    tick();
+  }
+
+  void tick() {
+    const bool busy = !lines_.empty() || !lost_.empty();
+    if (ticking_ || (!busy && !shared_.faults.next_end_ms())) return;
+    ticking_ = true;
+    send_after(this, busy ? tick_busy : tick_idle, look_around{});
+  }
+
+  static link link_of(const delivery& d) { return {d.from.context, d.to.context}; }
+
+  services& shared_;
+  lines lines_;
+  std::map<link, pair_key> to_be_overtaken_;
+  std::multimap<std::int64_t, detoured> lost_;  // asks, by their deadline
+  bool ticking_ = false;
+};
+
+}  // namespace
+
+caf::actor spawn_fault_keeper(base_actor& parent, services& shared) { return parent.spawn<fault_keeper, caf::monitored>(shared); }
 
 }  // namespace crema::actors

@@ -1,8 +1,14 @@
-#include "actors/background/housekeeper.hpp"
-
+// What a node does for itself now and then: forgets idempotency keys whose time is over, a few at a time, looks whether the disk has
+// room for more, gives memory back when nothing has happened for a while, and scrubs the store: reads all of it, slowly, so that damage is
+// known before somebody needs what is damaged. Runs under the root; losing it loses nothing.
 #include <algorithm>
+#include <caf/actor_system_config.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
 
+#include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -24,106 +30,128 @@ struct keys_forgotten {
   bool go_on;
 };
 
+class housekeeper : public base_actor {
+ public:
+  housekeeper(caf::actor_config& cfg, services& shared)
+      : base_actor(cfg),
+        shared_(shared),
+        forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::forgotten_key()).value_or(0)) {}
+
+  caf::behavior make_behavior() override {
+    send_after(this, look_every, look_after{});
+    if (shared_.settings.scrub_bytes_per_s > 0) send_to(this, scrub_on{});
+    return handle(
+        [this](look_after) {
+          if (!forgetting_) forget_keys();
+          look_for_room();
+          trim_when_idle();
+          send_after(this, look_every, look_after{});
+        },
+        [this](keys_forgotten some) {
+          forgetting_ = false;
+          if (some.go_on) forget_keys();
+        },
+        [this](scrub_on) { send_after(this, scrub(), scrub_on{}); });
+  }
+
+  const char* name() const override { return "crema.housekeeper"; }
+
+ private:
+  // In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.
+  void forget_keys() {
+    append_request request{.deferrable = true};
+    if (auto ages = shared_.ages.note(shared_.journal.durable()))
+      request.derived.meta.emplace_back(storage::record_ages_key(), std::move(*ages));
+    auto& forgotten = request.derived.idempotency_erase;
+    std::size_t looked_at = 0;
+    {
+      const auto now = shared_.store.read();
+      const auto at = now->open(storage::table::idempotency);
+      bool there = at->seek(looked_up_to_);
+      for (; there && looked_at < keys_per_look; ++looked_at, there = at->next()) {
+        looked_up_to_ = std::string(at->key()) + '\0';
+        if (const auto over = over_since(*at)) forgotten.emplace_back(at->key(), *over);
+      }
+      if (!there) looked_up_to_.clear();
+    }
+    if (forgotten.empty() && request.derived.meta.empty()) return;
+    const keys_forgotten some{!forgotten.empty() && forgotten.size() * in_a_hurry >= looked_at};
+    for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
+    if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
+    forgetting_ = shared_.journal.append_and_tell(std::move(request), this, some) != nullptr;
+  }
+
+  // The record whose answer it is, where that is over. An entry that cannot be read stays, and those behind it are looked at.
+  std::optional<std::uint64_t> over_since(const storage::cursor& at) const {
+    try {
+      const auto entry = storage::decode_idempotency(at.value());
+      const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
+      return shared_.forgets_key(entry.at, sequence) ? std::optional(sequence) : std::nullopt;
+    } catch (const std::exception& e) {
+      telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
+      return std::nullopt;
+    }
+  }
+
+  void look_for_room() {
+    shared_.store.make_room();
+    const auto now = shared_.store.short_of();
+    if (now == short_of_) return;
+    short_of_ = now;
+    switch (now) {
+      case storage::shortage::none: return telemetry::log(telemetry::level::info, "there is room for more again; requests are taken");
+      case storage::shortage::disk:
+        return telemetry::log(telemetry::level::error,
+                              "the disk has no room for more: requests are refused, and what is under way goes on; make room on it, see "
+                              "data.reserveBytes");
+      case storage::shortage::limit:
+        return telemetry::log(telemetry::level::error,
+                              "the data file may hardly grow any more: requests are refused, and what is under way goes on; raise "
+                              "data.mapBytesMax and start again");
+    }
+  }
+
+  void trim_when_idle() {
+    const auto end = shared_.journal.durable();
+    if (end == seen_ && !trimmed_) shared_.store.trim();
+    trimmed_ = end == seen_;
+    seen_ = end;
+  }
+
+  // A piece. Returns how long to rest then, so that the pace is that of the settings.
+  milliseconds scrub() try {
+    const auto piece = shared_.store.scrub(scrubbed_to_, scrubbed_at_once);
+    for (const auto& what : piece.damaged)
+      if (++damaged_ <= damage_lines_max) telemetry::log(telemetry::level::error, "stored data is damaged", {{"error", what}});
+    auto& seen = shared_.scrub;
+    seen.bytes += piece.bytes;
+    seen.damaged = std::max(seen.damaged.load(), damaged_);
+    if (!piece.ended) return milliseconds(1000 * piece.bytes / shared_.settings.scrub_bytes_per_s);
+    seen.damaged = std::exchange(damaged_, 0);
+    ++seen.rounds;
+    return between_scrubs;
+  } catch (const storage::storage_error& e) {
+    telemetry::log(telemetry::level::warn, "the store cannot be scrubbed now; it is tried again in an hour", {{"error", e.what()}});
+    return between_scrubs;
+  }
+
+  services& shared_;
+  std::string looked_up_to_;       // key of the last entry looked at
+  std::uint64_t seen_ = 0;         // where the log ended at the last look
+  std::uint64_t forgotten_up_to_;  // the newest record whose key was forgotten
+  bool forgetting_ = false;        // a commit that forgets some is on its way
+  bool trimmed_ = false;
+  storage::shortage short_of_ = storage::shortage::none;
+  storage::scrub_position scrubbed_to_;
+  std::uint64_t damaged_ = 0;  // found by the present round of the scrub
+};
+
 }  // namespace
 
-housekeeper::housekeeper(caf::actor_config& cfg, services& shared)
-    : base_actor(cfg),
-      shared_(shared),
-      forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::forgotten_key()).value_or(0)) {}
-
-caf::behavior housekeeper::make_behavior() {
-  send_after(this, look_every, look_after{});
-  if (shared_.settings.scrub_bytes_per_s > 0) send_to(this, scrub_on{});
-  return handle(
-      [this](look_after) {
-        if (!forgetting_) forget_keys();
-        look_for_room();
-        trim_when_idle();
-        send_after(this, look_every, look_after{});
-      },
-      [this](keys_forgotten some) {
-        forgetting_ = false;
-        if (some.go_on) forget_keys();
-      },
-      [this](scrub_on) { send_after(this, scrub(), scrub_on{}); });
-}
-
-// In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.
-void housekeeper::forget_keys() {
-  append_request request{.deferrable = true};
-  if (auto ages = shared_.ages.note(shared_.journal.durable()))
-    request.derived.meta.emplace_back(storage::record_ages_key(), std::move(*ages));
-  auto& forgotten = request.derived.idempotency_erase;
-  std::size_t looked_at = 0;
-  {
-    const auto now = shared_.store.read();
-    const auto at = now->open(storage::table::idempotency);
-    bool there = at->seek(looked_up_to_);
-    for (; there && looked_at < keys_per_look; ++looked_at, there = at->next()) {
-      looked_up_to_ = std::string(at->key()) + '\0';
-      if (const auto over = over_since(*at)) forgotten.emplace_back(at->key(), *over);
-    }
-    if (!there) looked_up_to_.clear();
-  }
-  if (forgotten.empty() && request.derived.meta.empty()) return;
-  const keys_forgotten some{!forgotten.empty() && forgotten.size() * in_a_hurry >= looked_at};
-  for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
-  if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
-  forgetting_ = shared_.journal.append_and_tell(std::move(request), this, some) != nullptr;
-}
-
-// The record whose answer it is, where that is over. An entry that cannot be read stays, and those behind it are looked at.
-std::optional<std::uint64_t> housekeeper::over_since(const storage::cursor& at) const {
-  try {
-    const auto entry = storage::decode_idempotency(at.value());
-    const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
-    return shared_.forgets_key(entry.at, sequence) ? std::optional(sequence) : std::nullopt;
-  } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
-    return std::nullopt;
-  }
-}
-
-void housekeeper::look_for_room() {
-  shared_.store.make_room();
-  const auto now = shared_.store.short_of();
-  if (now == short_of_) return;
-  short_of_ = now;
-  switch (now) {
-    case storage::shortage::none: return telemetry::log(telemetry::level::info, "there is room for more again; requests are taken");
-    case storage::shortage::disk:
-      return telemetry::log(telemetry::level::error,
-                            "the disk has no room for more: requests are refused, and what is under way goes on; make room on it, see "
-                            "data.reserveBytes");
-    case storage::shortage::limit:
-      return telemetry::log(telemetry::level::error,
-                            "the data file may hardly grow any more: requests are refused, and what is under way goes on; raise "
-                            "data.mapBytesMax and start again");
-  }
-}
-
-void housekeeper::trim_when_idle() {
-  const auto end = shared_.journal.durable();
-  if (end == seen_ && !trimmed_) shared_.store.trim();
-  trimmed_ = end == seen_;
-  seen_ = end;
-}
-
-// A piece. Returns how long to rest then, so that the pace is that of the settings.
-milliseconds housekeeper::scrub() try {
-  const auto piece = shared_.store.scrub(scrubbed_to_, scrubbed_at_once);
-  for (const auto& what : piece.damaged)
-    if (++damaged_ <= damage_lines_max) telemetry::log(telemetry::level::error, "stored data is damaged", {{"error", what}});
-  auto& seen = shared_.scrub;
-  seen.bytes += piece.bytes;
-  seen.damaged = std::max(seen.damaged.load(), damaged_);
-  if (!piece.ended) return milliseconds(1000 * piece.bytes / shared_.settings.scrub_bytes_per_s);
-  seen.damaged = std::exchange(damaged_, 0);
-  ++seen.rounds;
-  return between_scrubs;
-} catch (const storage::storage_error& e) {
-  telemetry::log(telemetry::level::warn, "the store cannot be scrubbed now; it is tried again in an hour", {{"error", e.what()}});
-  return between_scrubs;
+// It waits for the disk, so it has a thread of its own, where actors have threads at all.
+caf::actor spawn_housekeeper(base_actor& parent, services& shared) {
+  const bool by_hand = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
+  return by_hand ? parent.spawn<housekeeper, caf::monitored>(shared) : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);
 }
 
 }  // namespace crema::actors

@@ -1,7 +1,15 @@
-#include "actors/background/projector.hpp"
+// Keeps the views of one context up with the journal: committed records come in batches, rows and the new checkpoint go out in one
+// commit. After a start, or when too much has come at once, it reads from the journal itself, so nothing is ever missed.
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
 
+#include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/journal/journal.hpp"
+#include "storage/tables/projection.hpp"
 
 namespace crema::actors {
 
@@ -33,152 +41,177 @@ bool took_too_long(const std::exception& e) noexcept {
   return of_store != nullptr && of_store->code() == storage::storage_errc::expired;
 }
 
+class projector : public base_actor {
+ public:
+  projector(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
+            std::shared_ptr<projection_failures> failures)
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), failures_(std::move(failures)) {}
+
+  caf::behavior make_behavior() override {
+    // A weak handle: the listener must not keep a stopped projector alive.
+    const auto self = caf::actor_cast<caf::actor_addr>(this);
+    listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
+    // What a predecessor appended last is durable once this passes: only then does the checkpoint tell where to go on.
+    shared_.journal.after_durable(this, read_on{}, guard_);
+    return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
+                  [this](written) {
+                    rounds_left_ = behind_ ? 0 : rounds_between_writes;
+                    rest();
+                  },
+                  [this](round_passed) { rest(); }, [this](read_on) { work(); },
+                  [this](look_whether_over) {
+                    if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms()))
+                      return send_after(this, look_at_stall_every, look_whether_over{});
+                    stalled_by_ = 0;
+                    work();
+                  });
+  }
+
+  void on_exit() override {
+    shared_.journal.remove_listener(listener_);
+    pending_.clear();
+    views_.reset();  // with the snapshot that it may have: this actor may be referred to for long
+  }
+
+  const char* name() const override { return "crema.projector"; }
+
+ private:
+  void load() {
+    views_ = std::make_unique<storage::projection>(shared_.system, context_.index, shared_.store, shared_.types);
+    for (const auto& [sequence, times] : *failures_)
+      if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
+    views_->on_shown([this](const storage::journal_record& r) {
+      if (!reading_ && r.trace.sampled) record_shown(r, false);  // catching up tells of what is long over
+    });
+  }
+
+  void receive(committed_batch_ptr batch) {
+    if (!reading_) {
+      pending_.push_back(std::move(batch));
+      if (pending_.size() > pending_batches_max) {
+        pending_.clear();
+        reading_ = true;
+      }
+    }
+    if (views_) work();
+  }
+
+  void work() {
+    if (writing_ || stalled()) return;
+    try {
+      if (!views_) load();
+      behind_ = reading_ ? apply_from_journal() : apply_live();
+      write();
+      if (behind_ && !writing_) send_to(this, read_on{});
+    } catch (const std::exception& e) {
+      // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
+      telemetry::log(telemetry::level::warn, "a view could not take in an event", {{"context", context_.name}, {"error", e.what()}});
+      quit(caf::sec::runtime_error);
+    }
+  }
+
+  bool stalled() {
+    if (stalled_by_ != 0 || !shared_.faults.watching()) return stalled_by_ != 0;
+    if (const auto hit = shared_.faults.at_projector(context_.index, shared_.time.steady_ms())) {
+      stalled_by_ = hit->fault;
+      send_after(this, look_at_stall_every, look_whether_over{});
+    }
+    return stalled_by_ != 0;
+  }
+
+  bool apply_live() {
+    std::size_t n = 0;
+    while (!pending_.empty() && n < records_per_write) {
+      const auto batch = std::move(pending_.front());
+      pending_.pop_front();
+      for (std::size_t i = 0; i < batch->records.size(); ++i) {
+        prefetch_ahead(batch->records, i);
+        apply(batch->records[i]);
+      }
+      n += batch->records.size();
+    }
+    return !pending_.empty();
+  }
+
+  bool apply_from_journal() {
+    const auto now = shared_.store.read();
+    storage::journal_reader log(*now, views_->position());
+    std::size_t n = 0;
+    while (const auto raw = log.next()) {
+      if (raw->sequence < views_->position()) continue;
+      apply(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
+      if (++n == records_per_write) return true;
+    }
+    // A batch that is not in this snapshot is told of after it: its message is still to be handled, so none falls in between.
+    reading_ = false;
+    return false;
+  }
+
+  void apply(const std::shared_ptr<const storage::journal_record>& r) {
+    began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
+    try {
+      views_->apply(r);
+    } catch (const std::exception& e) {
+      if (took_too_long(e)) throw;
+      record_shown(*r, true);
+      const auto failed_at = views_->failed_at();
+      auto& times = (*failures_)[failed_at];
+      if (++times == shared_.settings.poison_attempts)
+        telemetry::log(telemetry::level::error,
+                       "an event is left out of the views; mend the projection, then run: crema verify --rebuild-views",
+                       {{"context", context_.name}, {"offset", std::to_string(failed_at)}, {"error", e.what()}});
+      throw;
+    }
+  }
+
+  void record_shown(const storage::journal_record& r, bool failed) {
+    auto own = r.trace;
+    own.span_id = {};
+    const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
+    shared_.record_span({"view", what, context_.index, r.subject.id, own, r.trace.span_id,
+                         began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
+  }
+
+  void write() {
+    auto item = views_->take();
+    if (!item) return;
+    writing_ = true;
+    if (!shared_.journal.append_and_tell({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
+  }
+
+  // Under load one write covers the events of several commits: rows that change together are written together. An idle journal is
+  // not waited for, and a projector that has fallen behind does not rest.
+  void rest() {
+    const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
+    if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
+      --rounds_left_;
+      if (!shared_.journal.append_and_tell({.deferrable = true}, this, round_passed{})) quit();
+      return;
+    }
+    writing_ = false;
+    work();
+  }
+
+  services& shared_;
+  const context_declaration& context_;
+  const fence guard_;
+  std::shared_ptr<projection_failures> failures_;
+  std::unique_ptr<storage::projection> views_;
+  std::deque<committed_batch_ptr> pending_;
+  bool reading_ = true;  // from the journal, not from pending_
+  bool writing_ = false;
+  bool behind_ = false;        // more is waiting than one write takes
+  int rounds_left_ = 0;        // of the journal, to rest
+  std::int64_t began_us_ = 0;  // of the record that is being taken in
+  int listener_ = 0;
+  std::uint64_t stalled_by_ = 0;  // an injected fault
+};
+
 }  // namespace
 
-projector::projector(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
-                     std::shared_ptr<projection_failures> failures)
-    : base_actor(cfg), shared_(shared), context_(context), guard_(guard), failures_(std::move(failures)) {}
-
-caf::behavior projector::make_behavior() {
-  // A weak handle: the listener must not keep a stopped projector alive.
-  const auto self = caf::actor_cast<caf::actor_addr>(this);
-  listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
-  // What a predecessor appended last is durable once this passes: only then does the checkpoint tell where to go on.
-  shared_.journal.after_durable(this, read_on{}, guard_);
-  return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
-                [this](written) {
-                  rounds_left_ = behind_ ? 0 : rounds_between_writes;
-                  rest();
-                },
-                [this](round_passed) { rest(); }, [this](read_on) { work(); },
-                [this](look_whether_over) {
-                  if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms()))
-                    return send_after(this, look_at_stall_every, look_whether_over{});
-                  stalled_by_ = 0;
-                  work();
-                });
-}
-
-void projector::on_exit() {
-  shared_.journal.remove_listener(listener_);
-  pending_.clear();
-  views_.reset();  // with the snapshot that it may have: this actor may be referred to for long
-}
-
-void projector::load() {
-  views_ = std::make_unique<storage::projection>(shared_.system, context_.index, shared_.store, shared_.types);
-  for (const auto& [sequence, times] : *failures_)
-    if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
-  views_->on_shown([this](const storage::journal_record& r) {
-    if (!reading_ && r.trace.sampled) record_shown(r, false);  // catching up tells of what is long over
-  });
-}
-
-void projector::receive(committed_batch_ptr batch) {
-  if (!reading_) {
-    pending_.push_back(std::move(batch));
-    if (pending_.size() > pending_batches_max) {
-      pending_.clear();
-      reading_ = true;
-    }
-  }
-  if (views_) work();
-}
-
-void projector::work() {
-  if (writing_ || stalled()) return;
-  try {
-    if (!views_) load();
-    behind_ = reading_ ? apply_from_journal() : apply_live();
-    write();
-    if (behind_ && !writing_) send_to(this, read_on{});
-  } catch (const std::exception& e) {
-    // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
-    telemetry::log(telemetry::level::warn, "a view could not take in an event", {{"context", context_.name}, {"error", e.what()}});
-    quit(caf::sec::runtime_error);
-  }
-}
-
-bool projector::stalled() {
-  if (stalled_by_ != 0 || !shared_.faults.watching()) return stalled_by_ != 0;
-  if (const auto hit = shared_.faults.at_projector(context_.index, shared_.time.steady_ms())) {
-    stalled_by_ = hit->fault;
-    send_after(this, look_at_stall_every, look_whether_over{});
-  }
-  return stalled_by_ != 0;
-}
-
-bool projector::apply_live() {
-  std::size_t n = 0;
-  while (!pending_.empty() && n < records_per_write) {
-    const auto batch = std::move(pending_.front());
-    pending_.pop_front();
-    for (std::size_t i = 0; i < batch->records.size(); ++i) {
-      prefetch_ahead(batch->records, i);
-      apply(batch->records[i]);
-    }
-    n += batch->records.size();
-  }
-  return !pending_.empty();
-}
-
-bool projector::apply_from_journal() {
-  const auto now = shared_.store.read();
-  storage::journal_reader log(*now, views_->position());
-  std::size_t n = 0;
-  while (const auto raw = log.next()) {
-    if (raw->sequence < views_->position()) continue;
-    apply(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
-    if (++n == records_per_write) return true;
-  }
-  // A batch that is not in this snapshot is told of after it: its message is still to be handled, so none falls in between.
-  reading_ = false;
-  return false;
-}
-
-void projector::apply(const std::shared_ptr<const storage::journal_record>& r) {
-  began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
-  try {
-    views_->apply(r);
-  } catch (const std::exception& e) {
-    if (took_too_long(e)) throw;
-    record_shown(*r, true);
-    const auto failed_at = views_->failed_at();
-    auto& times = (*failures_)[failed_at];
-    if (++times == shared_.settings.poison_attempts)
-      telemetry::log(telemetry::level::error,
-                     "an event is left out of the views; mend the projection, then run: crema verify --rebuild-views",
-                     {{"context", context_.name}, {"offset", std::to_string(failed_at)}, {"error", e.what()}});
-    throw;
-  }
-}
-
-void projector::record_shown(const storage::journal_record& r, bool failed) {
-  auto own = r.trace;
-  own.span_id = {};
-  const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
-  shared_.record_span(
-      {"view", what, context_.index, r.subject.id, own, r.trace.span_id, began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
-}
-
-void projector::write() {
-  auto item = views_->take();
-  if (!item) return;
-  writing_ = true;
-  if (!shared_.journal.append_and_tell({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
-}
-
-// Under load one write covers the events of several commits: rows that change together are written together. An idle journal is
-// not waited for, and a projector that has fallen behind does not rest.
-void projector::rest() {
-  const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
-  if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
-    --rounds_left_;
-    if (!shared_.journal.append_and_tell({.deferrable = true}, this, round_passed{})) quit();
-    return;
-  }
-  writing_ = false;
-  work();
+caf::actor spawn_projector(base_actor& parent, services& shared, const context_declaration& context, fence guard,
+                           std::shared_ptr<projection_failures> failures) {
+  return parent.spawn<projector, caf::monitored>(shared, context, guard, std::move(failures));
 }
 
 }  // namespace crema::actors

@@ -1,7 +1,10 @@
-#include "actors/background/timers.hpp"
-
+// Durable timers: when one is due, its message moves from the timers to its receiver's lane, in one record, and is dispatched.
 #include <algorithm>
+#include <cstdint>
+#include <map>
+#include <utility>
 
+#include "actors/background/background.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -12,93 +15,109 @@ namespace {
 constexpr std::int64_t look_again_ms = 60000;  // a jump of the wall clock is noticed after this at the latest
 struct look {};
 struct timers_on_disk {};
+
+class timer_service : public base_actor {
+ public:
+  timer_service(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
+
+  caf::behavior make_behavior() override {
+    // Behind a round of the journal: what a predecessor fired last is gone from disk by then, and what was set is there. In the directory
+    // before that round is queued, so that what is set behind it comes as a message.
+    shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
+    jumped_ms_ = shared_.time.jumped_ms();
+    shared_.journal.after_durable(this, timers_on_disk{});
+    return handle(
+        [this](timers_on_disk) {
+          loaded_ = true;
+          read_up_to_ = shared_.journal.durable() - 1;
+          std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= read_up_to_; });
+          load();
+          fire_due();
+        },
+        [this](const stored_message_ptr& m) {
+          if (loaded_ && m->ref.id.sequence <= read_up_to_) return;
+          move_with_clock();
+          due_[{m->due_ms, m->ref.id}] = m;
+          if (loaded_) fire_due();
+        },
+        [this](look) {
+          armed_for_ms_ = 0;
+          fire_due();
+        });
+  }
+
+  const char* name() const override { return "crema.timers"; }
+
+ private:
+  void load() {
+    const auto now = shared_.store.read();
+    const auto at = now->open(storage::table::timers);
+    for (bool there = at->seek({}); there; there = at->next()) {
+      const auto m = std::make_shared<storage::stored_message>(decode_waiting(at->value(), shared_.types));
+      if (m->ref.id.sequence <= read_up_to_) due_[{due_of(*now, *m), m->ref.id}] = m;
+    }
+  }
+
+  // A timer is a pause. One that was set by a clock far ahead of the present one would take as much longer; it begins anew.
+  std::int64_t due_of(const storage::snapshot& now, const storage::stored_message& m) const {
+    const auto now_ms = shared_.time.wall().ms;
+    if (m.due_ms - now_ms <= shared_.settings.clock_jump_min.count()) return m.due_ms;
+    const auto record = storage::read_record(now, m.ref.id.sequence, shared_.types);
+    const auto ahead = record ? record->at.ms - now_ms : 0;
+    return ahead > shared_.settings.clock_jump_min.count() ? m.due_ms - ahead : m.due_ms;
+  }
+
+  // Their pauses do not change where the clock jumps.
+  void move_with_clock() {
+    const auto jumped = shared_.time.jumped_ms() - jumped_ms_;
+    if (jumped == 0) return;
+    jumped_ms_ += jumped;
+    armed_for_ms_ = 0;
+    decltype(due_) moved;
+    for (auto& [key, m] : due_) moved.emplace(std::pair(key.first + jumped, key.second), std::move(m));
+    due_ = std::move(moved);
+  }
+
+  void fire_due() {
+    const auto now = shared_.time.wall().ms;
+    move_with_clock();
+    while (!due_.empty() && due_.begin()->first.first <= now) {
+      const auto m = due_.begin()->second;
+      due_.erase(due_.begin());
+      const auto r = shared_.new_record(m->to);
+      r->partition = m->ref.where.partition;
+      copy_origin(*r, *m);
+      r->compensating = m->compensating;
+      r->fired.emplace_back(m->due_ms, m->ref.id);
+      r->messages.emplace_back(*m).due_ms = 0;
+      const auto written = shared_.journal.append({.record = r});
+      if (!written) return;
+      --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name
+      if (m->compensating) shared_.dispatcher.compensated(m->ref);
+      shared_.dispatcher.dispatch(written->messages.front());
+    }
+    arm();
+  }
+
+  void arm() {
+    if (due_.empty()) return;
+    const auto next = due_.begin()->first.first;
+    if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
+    const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
+    armed_for_ms_ = shared_.time.wall().ms + wait;
+    send_after(this, milliseconds(wait), look{});
+  }
+
+  services& shared_;
+  std::map<std::pair<std::int64_t, storage::message_id>, stored_message_ptr> due_;  // by the wall clock as it is
+  std::int64_t jumped_ms_ = 0;                                                      // of the clock, as due_ knows it
+  bool loaded_ = false;
+  std::uint64_t read_up_to_ = 0;   // what was set up to here came from disk
+  std::int64_t armed_for_ms_ = 0;  // wall clock; 0: not armed
+};
+
 }  // namespace
 
-timer_service::timer_service(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
-
-caf::behavior timer_service::make_behavior() {
-  // Behind a round of the journal: what a predecessor fired last is gone from disk by then, and what was set is there. In the directory
-  // before that round is queued, so that what is set behind it comes as a message.
-  shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
-  jumped_ms_ = shared_.time.jumped_ms();
-  shared_.journal.after_durable(this, timers_on_disk{});
-  return handle(
-      [this](timers_on_disk) {
-        loaded_ = true;
-        read_up_to_ = shared_.journal.durable() - 1;
-        std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= read_up_to_; });
-        load();
-        fire_due();
-      },
-      [this](const stored_message_ptr& m) {
-        if (loaded_ && m->ref.id.sequence <= read_up_to_) return;
-        move_with_clock();
-        due_[{m->due_ms, m->ref.id}] = m;
-        if (loaded_) fire_due();
-      },
-      [this](look) {
-        armed_for_ms_ = 0;
-        fire_due();
-      });
-}
-
-void timer_service::load() {
-  const auto now = shared_.store.read();
-  const auto at = now->open(storage::table::timers);
-  for (bool there = at->seek({}); there; there = at->next()) {
-    const auto m = std::make_shared<storage::stored_message>(decode_waiting(at->value(), shared_.types));
-    if (m->ref.id.sequence <= read_up_to_) due_[{due_of(*now, *m), m->ref.id}] = m;
-  }
-}
-
-// A timer is a pause. One that was set by a clock far ahead of the present one would take as much longer; it begins anew.
-std::int64_t timer_service::due_of(const storage::snapshot& now, const storage::stored_message& m) const {
-  const auto now_ms = shared_.time.wall().ms;
-  if (m.due_ms - now_ms <= shared_.settings.clock_jump_min.count()) return m.due_ms;
-  const auto record = storage::read_record(now, m.ref.id.sequence, shared_.types);
-  const auto ahead = record ? record->at.ms - now_ms : 0;
-  return ahead > shared_.settings.clock_jump_min.count() ? m.due_ms - ahead : m.due_ms;
-}
-
-// Their pauses do not change where the clock jumps.
-void timer_service::move_with_clock() {
-  const auto jumped = shared_.time.jumped_ms() - jumped_ms_;
-  if (jumped == 0) return;
-  jumped_ms_ += jumped;
-  armed_for_ms_ = 0;
-  decltype(due_) moved;
-  for (auto& [key, m] : due_) moved.emplace(std::pair(key.first + jumped, key.second), std::move(m));
-  due_ = std::move(moved);
-}
-
-void timer_service::fire_due() {
-  const auto now = shared_.time.wall().ms;
-  move_with_clock();
-  while (!due_.empty() && due_.begin()->first.first <= now) {
-    const auto m = due_.begin()->second;
-    due_.erase(due_.begin());
-    const auto r = shared_.new_record(m->to);
-    r->partition = m->ref.where.partition;
-    copy_origin(*r, *m);
-    r->compensating = m->compensating;
-    r->fired.emplace_back(m->due_ms, m->ref.id);
-    r->messages.emplace_back(*m).due_ms = 0;
-    const auto written = shared_.journal.append({.record = r});
-    if (!written) return;
-    --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name
-    if (m->compensating) shared_.dispatcher.compensated(m->ref);
-    shared_.dispatcher.dispatch(written->messages.front());
-  }
-  arm();
-}
-
-void timer_service::arm() {
-  if (due_.empty()) return;
-  const auto next = due_.begin()->first.first;
-  if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
-  const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
-  armed_for_ms_ = shared_.time.wall().ms + wait;
-  send_after(this, milliseconds(wait), look{});
-}
+caf::actor spawn_timers(base_actor& parent, services& shared) { return parent.spawn<timer_service, caf::monitored>(shared); }
 
 }  // namespace crema::actors

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/services.hpp"
 
 namespace crema::actors {

@@ -1,9 +1,24 @@
 #include "actors/entity/partition_supervisor.hpp"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <caf/send.hpp>
+#include <cstdint>
+#include <deque>
+#include <initializer_list>
+#include <list>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include "actors/entity/entity.hpp"
+#include "actors/runtime/inbox.hpp"
 #include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
@@ -12,6 +27,8 @@ namespace {
 constexpr std::size_t read_chunk = 256;   // entries handed out between two looks at the mailbox
 constexpr std::size_t stash_max = 10000;  // messages kept in memory while the lane is read from disk
 constexpr milliseconds sweep_every{500};
+constexpr std::size_t pooled_max = 32;
+constexpr milliseconds unused_under_pressure{500};
 
 struct barrier_passed {};
 struct read_more {};
@@ -42,256 +59,527 @@ storage::dead_letter dead_letter_of(const delivery& d, const std::string& error,
   return letter;
 }
 
-}  // namespace
+// What came lately over a link that repeats, bounded: the second of two is known again.
+class recently_heard {
+ public:
+  using name = std::pair<std::uint64_t, std::uint64_t>;
+  bool first_time(name n) {
+    if (!names_.insert(n).second) return false;
+    order_.push_back(n);
+    if (order_.size() > names_max) {
+      names_.erase(order_.front());
+      order_.pop_front();
+    }
+    return true;
+  }
 
-partition_supervisor::partition_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard)
-    : base_actor(cfg),
-      shared_(shared),
-      context_(context),
-      guard_(guard),
-      inbox_(guard.where, shared.first_sequence),
-      entities_(*this, shared, context, guard) {
-  ++shared_.contexts[context_.index].lanes_closed;
-}
+ private:
+  static constexpr std::size_t names_max = 10000;
+  std::set<name> names_;
+  std::deque<name> order_;
+};
 
-caf::behavior partition_supervisor::make_behavior() {
-  // In the directory before the barrier is queued: a message behind the barrier that found nobody would be lost until the next start.
-  shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
-  open_lane();
-  send_after(this, sweep_every, sweep_now{});
-  return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
-                [this](const entity_ended& m) {
-                  if (const auto id = entities_.ended(m)) restart_later(*id);
-                },
-                [this](barrier_passed) {
-                  inbox_.barrier_passed(shared_.journal.durable() - 1);
-                  if (admit_requests()) read_lane();
-                },
-                [this](read_more) { read_lane(); }, [this](restart_now m) { entities_.restart(m.id); },
-                [this](const undo_again& m) {
-                  const auto at = failing_undos_.find(m.ref);
-                  if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
-                },
-                [this](sweep_now) {
-                  if (inbox_.state() == inbox::phase::live) receive_parked();
-                  entities_.sweep();
-                  send_after(this, sweep_every, sweep_now{});
-                });
-}
+// The aggregates of one partition that are in memory: which actor each one is, which of them nobody needs any more, and what waits for
+// one that is restarted. An actor whose aggregate was passivated is pooled, to become the next one.
+class active_entities {
+ public:
+  active_entities(base_actor& owner, services& shared, const context_declaration& context, fence guard)
+      : owner_(owner), shared_(shared), context_(context), guard_(guard) {}
 
-void partition_supervisor::on_exit() {
-  if (!admits_requests_) --shared_.contexts[context_.index].lanes_closed;
-  entities_.kill_all();
-  stash_.clear();
-  failing_undos_.clear();
-}
+  /// The number of the aggregate that `to` names; a new one where nobody has its key. Throws where the index cannot be read.
+  std::uint64_t id_of(const storage::address& to) {
+    if (to.key.empty()) return to.id;
+    for (const auto* const ids : {&stored_ids_, &ids_by_key_})
+      if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
+    const auto key = storage::unique_key(context_.index, to.key);
+    std::optional<std::uint64_t> stored;
+    if (shared_.store.may_have(storage::table::index, key))
+      stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
+    if (!stored) return ids_by_key_[to.key] = shared_.allocate_id(context_.index);
+    if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
+    return *stored;
+  }
 
-// ---- the lane
+  bool contains(std::uint64_t id) const { return slots_.contains(id); }
 
-void partition_supervisor::open_lane() {
-  inbox_.open();
-  shared_.journal.after_durable(this, barrier_passed{}, guard_);
-}
+  /// To the aggregate with the number `d->to.id`, which is activated where it is not in memory.
+  void deliver(delivery_ptr d) {
+    const auto at = activate(d->to.id, d->to.key);
+    touch(at);
+    auto& s = *at;
+    if (s.state == slot_state::active) return hand_over(s, std::move(d));
+    // Messages that come back from a failed aggregate and newer ones meet here: by their place in the log, each sender's order holds.
+    const auto comes_after_it = [&](const delivery_ptr& other) {
+      return d->kind == delivery_kind::message && other->kind == delivery_kind::message && d->ref.id < other->ref.id;
+    };
+    auto& waiting = s.waiting_list();
+    waiting.insert(std::find_if(waiting.begin(), waiting.end(), comes_after_it), std::move(d));
+  }
 
-void partition_supervisor::read_lane() {
-  if (inbox_.state() != inbox::phase::reading) return;
-  std::vector<storage::stored_message> messages;
-  try {
-    messages = inbox_.read(*shared_.store.read(), shared_.types, read_chunk);
-  } catch (const std::exception& e) { return cannot_read(e.what()); }
-  for (const auto& m : messages) forward_from_disk(shared_.dispatcher.delivery_of(m));
-  if (!messages.empty()) {
-    // One round of the journal between two chunks: the aggregates keep up, memory stays bounded.
-    shared_.journal.after_durable(this, read_more{});
-  } else if (inbox_.state() == inbox::phase::needs_barrier) {
+  /// Whether the actor that says so is still the aggregate with this number.
+  bool is_current(std::uint64_t id, std::uint64_t incarnation) const {
+    const auto at = slots_.find(id);
+    return at != slots_.end() && at->second->by.incarnation == incarnation;
+  }
+
+  /// The delivery at which its handler failed is the first that it gets after its restart.
+  void deliver_first_after_restart(std::uint64_t id, delivery_ptr d) { slots_.at(id)->waiting_list().push_front(std::move(d)); }
+
+  /// Its actor has ended. Says how often it failed lately; restart() brings it back.
+  std::uint32_t mark_failed(std::uint64_t id) {
+    const auto p = slots_.at(id);
+    p->state = slot_state::restarting;
+    p->by = {};
+    to_the_back(p);
+    return ++p->failures;
+  }
+
+  void restart(std::uint64_t id) {
+    const auto at = slots_.find(id);
+    if (at != slots_.end() && at->second->state == slot_state::restarting) start(*at->second);
+  }
+
+  /// The aggregate that an actor was when it ended; nothing where that is none of these.
+  std::optional<std::uint64_t> ended(const entity_ended& m) {
+    if (is_current(m.id, m.incarnation)) return m.id;
+    const auto is_it = [&](const worker& w) { return w.incarnation == m.incarnation; };
+    if (std::erase_if(pooled_, is_it) > 0) return std::nullopt;
+    // It ended before it learnt what it has become.
+    const auto at = std::find_if(slots_.begin(), slots_.end(), [&](const auto& entry) { return is_it(entry.second->by); });
+    return at == slots_.end() ? std::nullopt : std::optional(at->first);
+  }
+
+  void kill_all() {
+    for (auto& s : by_use_)
+      if (s.by.handle) caf::anon_send_exit(s.by.handle, caf::exit_reason::kill);
+    for (auto& p : pooled_) caf::anon_send_exit(p.handle, caf::exit_reason::kill);
+    pooled_.clear();
+    slots_.clear();
+    count_active();
+    by_use_.clear();
+  }
+
+  /// Passivates those that were not used for long.
+  void sweep() {
+    const auto now = shared_.time.steady_ms();
+    while (!by_use_.empty()) {
+      const auto longest_unused = by_use_.begin();
+      const auto may_stay = too_many_active() ? unused_under_pressure : shared_.settings.idle;
+      if (longest_unused->state != slot_state::active || longest_unused->used_ms > now - may_stay.count()) break;
+      passivate_or_requeue(longest_unused);
+    }
+    count_active();
+    if (by_use_.empty()) cached_ = decltype(cached_)();
+  }
+
+ private:
+  enum class slot_state : std::uint8_t { active, restarting };
+  struct worker {
+    caf::actor handle;
+    std::uint64_t incarnation = 0;
+    std::shared_ptr<entity_gauge> gauge;
+    std::uint64_t sent = 0;        // deliveries, in its whole life
+    bool knows_aggregate = false;  // which it has become; it is told with the first delivery
+  };
+  // Bytes count here: there is one for each active aggregate, and with its links in the list it fills 128.
+  struct slot {
+    std::uint64_t id = 0;
+    worker by;
+    slot_state state = slot_state::active;
+    std::uint32_t failures = 0;
+    std::string key;
+    std::int64_t used_ms = 0;
+    std::unique_ptr<std::list<delivery_ptr>> waiting;  // while it is not active
+
+    std::list<delivery_ptr>& waiting_list() {
+      if (!waiting) waiting = std::make_unique<std::list<delivery_ptr>>();
+      return *waiting;
+    }
+  };
+  using place = std::list<slot>::iterator;
+  using id_map = boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>;
+
+  void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
+
+  // A cache that is full begins anew. False: there is to be none.
+  template <class Map>
+  bool make_room_in(Map& cache) const {
+    const auto entries_max = shared_.settings.cached_max / shared_.settings.partitions;
+    if (cache.size() == entries_max) cache.clear();
+    return entries_max > 0;
+  }
+
+  place activate(std::uint64_t id, const std::string& key) {
+    const auto [at, fresh] = slots_.try_emplace(id);
+    if (!fresh) return at->second;
+    const auto p = at->second = by_use_.emplace(by_use_.end());
+    p->id = id;
+    p->key = key;
+    make_room();
+    count_active();
+    start(*p);
+    return p;
+  }
+
+  void start(slot& s) {
+    s.state = slot_state::active;
+    if (pooled_.empty()) {
+      s.by = {nullptr, ++incarnations_, std::make_shared<entity_gauge>(), 0, true};
+      s.by.handle = owner_.home_system().spawn<entity, caf::lazy_init + caf::hidden>(
+          shared_, entity::identity{s.id, s.key, s.by.incarnation, guard_, s.by.gauge}, caf::actor_cast<caf::actor>(&owner_));
+    } else {
+      s.by = std::move(pooled_.back());
+      pooled_.pop_back();
+      s.by.knows_aggregate = false;
+    }
+    if (const auto cached = cached_.find(s.id); cached != cached_.end()) {
+      s.by.gauge->state = std::move(cached->second);
+      cached_.erase(cached);
+    }
+    if (const auto waiting = std::exchange(s.waiting, nullptr))
+      for (auto& d : *waiting) hand_over(s, std::move(d));
+  }
+
+  void hand_over(slot& s, delivery_ptr d) {
+    ++s.by.sent;
+    if (std::exchange(s.by.knows_aggregate, true))
+      send_to(s.by.handle, std::move(d));
+    else
+      send_to(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
+  }
+
+  void touch(place p) {
+    const auto now = shared_.time.steady_ms();
+    if (now - p->used_ms > shared_.settings.restart_period.count()) p->failures = 0;
+    p->used_ms = now;
+    to_the_back(p);
+  }
+
+  void count_active() {
+    const auto more = std::ssize(slots_) - std::exchange(counted_, std::ssize(slots_));
+    if (more == 0) return;
+    shared_.awake += more;
+    shared_.contexts[context_.index].awake += more;
+    shared_.contexts[context_.index].awake_in[guard_.where.partition] += more;
+  }
+
+  // ---- passivation
+
+  bool too_many_active() const {
+    return shared_.awake.load() + std::ssize(slots_) - counted_ >
+           static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
+  }
+
+  // Nothing is on its way to it, under way or waiting there, and what it recorded is on disk, from where it is activated again.
+  bool is_idle(const slot& s) const {
+    if (s.state != slot_state::active || !s.by.handle || s.by.gauge->finished.load(std::memory_order_acquire) != s.by.sent) return false;
+    const auto last = s.by.gauge->last_appended.load(std::memory_order_relaxed);
+    return last == 0 || last < shared_.journal.durable();
+  }
+
+  void passivate_or_requeue(place p) {
+    if (!is_idle(*p)) return touch(p);
+    // Most aggregates are never needed again. One that has come back once will probably do so again.
+    if (auto state = std::exchange(p->by.gauge->state, {}); state.has_returned && make_room_in(cached_))
+      cached_.emplace(p->id, std::move(state));
+    if (pooled_.size() < pooled_max)
+      pooled_.push_back(std::move(p->by));
+    else
+      send_to(p->by.handle, retire{});
+    if (!ids_by_key_.empty()) ids_by_key_.erase(p->key);
+    slots_.erase(p->id);
+    by_use_.erase(p);
+  }
+
+  // Two for each that is activated: the number shrinks even if some cannot be passivated.
+  void make_room() {
+    for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
+  }
+
+  base_actor& owner_;
+  services& shared_;
+  const context_declaration& context_;
+  const fence guard_;
+  std::list<slot> by_use_;                                            // least recently used first
+  boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
+  id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
+  id_map stored_ids_;                                                 // as the index had them; a key keeps its number
+  boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
+  std::int64_t counted_ = 0;                                          // slots, as the node's figures have them
+  std::vector<worker> pooled_;
+  std::uint64_t incarnations_ = 0;
+};
+
+class partition_supervisor : public base_actor {
+ public:
+  partition_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard)
+      : base_actor(cfg),
+        shared_(shared),
+        context_(context),
+        guard_(guard),
+        inbox_(guard.where, shared.first_sequence),
+        entities_(*this, shared, context, guard) {
+    ++shared_.contexts[context_.index].lanes_closed;
+  }
+
+  caf::behavior make_behavior() override {
+    // In the directory before the barrier is queued: a message behind the barrier that found nobody would be lost until the next start.
+    shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     open_lane();
-  } else {
-    go_live();
+    send_after(this, sweep_every, sweep_now{});
+    return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
+                  [this](const entity_ended& m) {
+                    if (const auto id = entities_.ended(m)) restart_later(*id);
+                  },
+                  [this](barrier_passed) {
+                    inbox_.barrier_passed(shared_.journal.durable() - 1);
+                    if (admit_requests()) read_lane();
+                  },
+                  [this](read_more) { read_lane(); }, [this](restart_now m) { entities_.restart(m.id); },
+                  [this](const undo_again& m) {
+                    const auto at = failing_undos_.find(m.ref);
+                    if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
+                  },
+                  [this](sweep_now) {
+                    if (inbox_.state() == inbox::phase::live) receive_parked();
+                    entities_.sweep();
+                    send_after(this, sweep_every, sweep_now{});
+                  });
   }
-}
 
-void partition_supervisor::cannot_read(const std::string& why) {
-  telemetry::log(telemetry::level::error, "a lane could not be read", {{"context", context_.name}, {"error", why}});
-  quit(caf::sec::runtime_error);
-}
-
-void partition_supervisor::forward_from_disk(delivery_ptr d) {
-  d->sent_us = shared_.time.steady_us();
-  ++shared_.contexts[context_.index].mailbox;
-  forward(std::move(d));
-}
-
-void partition_supervisor::go_live() {
-  for (auto& d : std::exchange(stash_, {})) {
-    if (d->kind == delivery_kind::message && inbox_.was_read(d->ref))
-      shared_.dispatcher.acknowledge(*d);
-    else
-      forward(std::move(d));
+  void on_exit() override {
+    if (!admits_requests_) --shared_.contexts[context_.index].lanes_closed;
+    entities_.kill_all();
+    stash_.clear();
+    failing_undos_.clear();
   }
-  receive_parked();
-}
 
-// What a predecessor appended last is on disk now: only from here on do aggregates wake with the state that it left. Steps that nobody
-// confirmed are undone first: a caller would take such a step for one that stands. False: the lane cannot be read.
-bool partition_supervisor::admit_requests() {
-  if (admits_requests_) return true;
-  std::vector<inbox::left_step> left;
-  try {
-    left = inbox_.left_steps(*shared_.store.read(), shared_.types);
-  } catch (const std::exception& e) {
-    cannot_read(e.what());
-    return false;
+  const char* name() const override { return "crema.partition"; }
+
+ private:
+  // ---- the lane
+
+  void open_lane() {
+    inbox_.open();
+    shared_.journal.after_durable(this, barrier_passed{}, guard_);
   }
-  for (const auto& step : left) forward_from_disk(shared_.dispatcher.delivery_of(step.ref, step.held));
-  admits_requests_ = true;
-  receive_parked();
-  unstash({delivery_kind::undo});
-  unstash({delivery_kind::request, delivery_kind::ask});
-  --shared_.contexts[context_.index].lanes_closed;
-  return true;
-}
 
-// Of what was stashed, in its order.
-void partition_supervisor::unstash(std::initializer_list<delivery_kind> kinds) {
-  for (auto& d : std::exchange(stash_, {})) {
-    if (std::find(kinds.begin(), kinds.end(), d->kind) != kinds.end())
-      forward(std::move(d));
-    else
-      stash_.push_back(std::move(d));
-  }
-}
-
-void partition_supervisor::receive_parked() {
-  for (auto& d : shared_.dispatcher.unpark(guard_.where)) receive(std::move(d));
-}
-
-// Asks are told apart by who waits for the answer and its number; messages by their name for ever.
-bool partition_supervisor::came_before(const delivery& d) {
-  if (d.kind == delivery_kind::ask) return !heard_asks_.first_time({d.reply_to.id(), d.ask});
-  return !heard_messages_.first_time({d.ref.id.sequence, d.ref.id.index});
-}
-
-void partition_supervisor::receive(delivery_ptr d) {
-  if (d->may_come_twice && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
-  const bool returned_from_here = d->epoch == guard_.epoch;
-  // A predecessor read it from disk and so does this one: an earlier run's step is in nobody's memory.
-  if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
-    return shared_.dispatcher.acknowledge(*d);
-  if (d->kind != delivery_kind::message && !admits_requests_) {
-    stash_.push_back(std::move(d));
-  } else if (d->kind != delivery_kind::message || returned_from_here) {
-    forward(std::move(d));
-  } else {
-    switch (inbox_.judge(d->ref)) {
-      case inbox::verdict::now: forward(std::move(d)); break;
-      case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
-      case inbox::verdict::later:
-        stash_.push_back(std::move(d));
-        if (stash_.size() <= stash_max) break;
-        inbox_.overflow();
-        std::erase_if(stash_, [&](const delivery_ptr& k) {
-          if (k->kind != delivery_kind::message) return false;
-          shared_.dispatcher.acknowledge(*k);
-          return true;
-        });
+  void read_lane() {
+    if (inbox_.state() != inbox::phase::reading) return;
+    std::vector<storage::stored_message> messages;
+    try {
+      messages = inbox_.read(*shared_.store.read(), shared_.types, read_chunk);
+    } catch (const std::exception& e) { return cannot_read(e.what()); }
+    for (const auto& m : messages) forward_from_disk(shared_.dispatcher.delivery_of(m));
+    if (!messages.empty()) {
+      // One round of the journal between two chunks: the aggregates keep up, memory stays bounded.
+      shared_.journal.after_durable(this, read_more{});
+    } else if (inbox_.state() == inbox::phase::needs_barrier) {
+      open_lane();
+    } else {
+      go_live();
     }
   }
-}
 
-// ---- the aggregates
-
-void partition_supervisor::forward(delivery_ptr d) {
-  std::uint64_t id = 0;
-  try {
-    id = entities_.id_of(d->to);
-  } catch (const std::exception& e) {
-    // Not "there is none": a second aggregate under the key would be made. Asking again would find the same.
-    ++d->attempts;
-    return give_up(std::move(d), std::string("who has the key cannot be read: ") + e.what());
+  void cannot_read(const std::string& why) {
+    telemetry::log(telemetry::level::error, "a lane could not be read", {{"context", context_.name}, {"error", why}});
+    quit(caf::sec::runtime_error);
   }
-  const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
-  if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id))
-    return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
-  d->to.id = id;
-  d->epoch = guard_.epoch;
-  // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.
-  if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
-  entities_.deliver(std::move(d));
-}
 
-// ---- failing
-
-void partition_supervisor::on_handler_failed(handler_failed& m) {
-  if (!entities_.is_current(m.id, m.incarnation)) return;
-  auto& d = *m.with;
-  telemetry::log(telemetry::level::warn, "a handler failed",
-                 {{"aggregate", context_.name + "/" + std::to_string(m.id)},
-                  {"message", std::string(command_name(d.payload))},
-                  {"error", m.error},
-                  {"attempt", std::to_string(d.attempts + 1)}});
-  if (m.counts) ++d.attempts;
-  if (d.attempts < shared_.settings.poison_attempts) {
-    if (d.compensating)
-      shared_.undos.failed(d.ref, m.error);
-    else if (must_arrive(d))
-      shared_.failed.add(d.ref, m.error);
-    entities_.deliver_first_after_restart(m.id, std::move(m.with));
-  } else {
-    give_up(std::move(m.with), m.error);
+  void forward_from_disk(delivery_ptr d) {
+    d->sent_us = shared_.time.steady_us();
+    ++shared_.contexts[context_.index].mailbox;
+    forward(std::move(d));
   }
-  restart_later(m.id);
-}
 
-void partition_supervisor::give_up(delivery_ptr d, const std::string& error) {
-  if (d->compensating && must_arrive(*d))
-    undo_later(std::move(d), error);
-  else
-    dead_letter(*d, error);
-}
+  void go_live() {
+    for (auto& d : std::exchange(stash_, {})) {
+      if (d->kind == delivery_kind::message && inbox_.was_read(d->ref))
+        shared_.dispatcher.acknowledge(*d);
+      else
+        forward(std::move(d));
+    }
+    receive_parked();
+  }
 
-// Until it is done, something of a refused request stands: it is tried for ever. Its aggregate goes on meanwhile.
-void partition_supervisor::undo_later(delivery_ptr d, const std::string& error) {
-  const auto& s = shared_.settings;
-  shared_.undos.failed(d->ref, error);
-  const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
-  const auto wait = restart_policy::backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
-  shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
-  telemetry::log(telemetry::level::error, "an undo fails and is tried again later; see: crema supervisors",
-                 {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
-                  {"undo", std::string(command_name(d->payload))},
-                  {"attempts", std::to_string(d->attempts)},
-                  {"wait_ms", std::to_string(wait.count())}});
-  send_after(this, wait, undo_again{d->ref});
-  failing_undos_.emplace(d->ref, std::move(d));
-}
+  // What a predecessor appended last is on disk now: only from here on do aggregates wake with the state that it left. Steps that nobody
+  // confirmed are undone first: a caller would take such a step for one that stands. False: the lane cannot be read.
+  bool admit_requests() {
+    if (admits_requests_) return true;
+    std::vector<inbox::left_step> left;
+    try {
+      left = inbox_.left_steps(*shared_.store.read(), shared_.types);
+    } catch (const std::exception& e) {
+      cannot_read(e.what());
+      return false;
+    }
+    for (const auto& step : left) forward_from_disk(shared_.dispatcher.delivery_of(step.ref, step.held));
+    admits_requests_ = true;
+    receive_parked();
+    unstash({delivery_kind::undo});
+    unstash({delivery_kind::request, delivery_kind::ask});
+    --shared_.contexts[context_.index].lanes_closed;
+    return true;
+  }
 
-// It is activated again from what is durable, and its last record may not be yet: behind a round of the journal.
-void partition_supervisor::restart_later(std::uint64_t id) {
-  ++shared_.contexts[context_.index].restarts;
-  const auto& s = shared_.settings;
-  const auto wait = restart_policy::backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
-  const auto self = caf::actor_cast<caf::actor>(this);
-  shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
-}
+  // Of what was stashed, in its order.
+  void unstash(std::initializer_list<delivery_kind> kinds) {
+    for (auto& d : std::exchange(stash_, {})) {
+      if (std::find(kinds.begin(), kinds.end(), d->kind) != kinds.end())
+        forward(std::move(d));
+      else
+        stash_.push_back(std::move(d));
+    }
+  }
 
-// The message is kept for people to see; its asker gets an answer.
-void partition_supervisor::dead_letter(delivery& d, const std::string& error) {
-  ++shared_.contexts[context_.index].dead_letters;
-  const auto r = shared_.new_record(d.to);
-  r->partition = guard_.where.partition;
-  copy_origin(*r, d);
-  r->dead_lettered = dead_letter_of(d, error, guard_.where, r->at);
-  if (d.replays != 0) r->dead_letters_removed.push_back(d.replays);
-  if (d.kind == delivery_kind::message) r->consumed.push_back(d.ref);
-  const auto written = shared_.journal.append({.guard = guard_, .record = r});
-  telemetry::log(telemetry::level::error, "a message failed too often and went to the dead letters; see: crema deadletters list",
-                 {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
-                  {"error", error},
-                  {"id", std::to_string(written ? written->sequence : 0)}});
-  if (!written) return;
-  if (d.kind == delivery_kind::message) return shared_.dispatcher.acknowledge(d);
-  d.depends_on = std::max(d.depends_on, written->sequence);
-  shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
+  void receive_parked() {
+    for (auto& d : shared_.dispatcher.unpark(guard_.where)) receive(std::move(d));
+  }
+
+  // Asks are told apart by their asker and its number for them; messages by their name for ever.
+  bool came_before(const delivery& d) {
+    if (d.kind == delivery_kind::ask) return !heard_asks_.first_time({d.reply_to.id(), d.ask});
+    return !heard_messages_.first_time({d.ref.id.sequence, d.ref.id.index});
+  }
+
+  void receive(delivery_ptr d) {
+    if (d->may_come_twice && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
+    const bool returned_from_here = d->epoch == guard_.epoch;
+    // A predecessor read it from disk and so does this one: an earlier run's step is in nobody's memory.
+    if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
+      return shared_.dispatcher.acknowledge(*d);
+    if (d->kind != delivery_kind::message && !admits_requests_) {
+      stash_.push_back(std::move(d));
+    } else if (d->kind != delivery_kind::message || returned_from_here) {
+      forward(std::move(d));
+    } else {
+      switch (inbox_.judge(d->ref)) {
+        case inbox::verdict::now: forward(std::move(d)); break;
+        case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
+        case inbox::verdict::later:
+          stash_.push_back(std::move(d));
+          if (stash_.size() <= stash_max) break;
+          inbox_.overflow();
+          std::erase_if(stash_, [&](const delivery_ptr& k) {
+            if (k->kind != delivery_kind::message) return false;
+            shared_.dispatcher.acknowledge(*k);
+            return true;
+          });
+      }
+    }
+  }
+
+  // ---- the aggregates
+
+  void forward(delivery_ptr d) {
+    std::uint64_t id = 0;
+    try {
+      id = entities_.id_of(d->to);
+    } catch (const std::exception& e) {
+      // Not "there is none": a second aggregate under the key would be made. Asking again would find the same.
+      ++d->attempts;
+      return give_up(std::move(d), std::string("who has the key cannot be read: ") + e.what());
+    }
+    const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
+    if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id))
+      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
+    d->to.id = id;
+    d->epoch = guard_.epoch;
+    // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.
+    if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
+    entities_.deliver(std::move(d));
+  }
+
+  // ---- failing
+
+  void on_handler_failed(handler_failed& m) {
+    if (!entities_.is_current(m.id, m.incarnation)) return;
+    auto& d = *m.with;
+    telemetry::log(telemetry::level::warn, "a handler failed",
+                   {{"aggregate", context_.name + "/" + std::to_string(m.id)},
+                    {"message", std::string(command_name(d.payload))},
+                    {"error", m.error},
+                    {"attempt", std::to_string(d.attempts + 1)}});
+    if (m.counts) ++d.attempts;
+    if (d.attempts < shared_.settings.poison_attempts) {
+      if (d.compensating)
+        shared_.undos.failed(d.ref, m.error);
+      else if (must_arrive(d))
+        shared_.failed.add(d.ref, m.error);
+      entities_.deliver_first_after_restart(m.id, std::move(m.with));
+    } else {
+      give_up(std::move(m.with), m.error);
+    }
+    restart_later(m.id);
+  }
+
+  void give_up(delivery_ptr d, const std::string& error) {
+    if (d->compensating && must_arrive(*d))
+      undo_later(std::move(d), error);
+    else
+      dead_letter(*d, error);
+  }
+
+  // Until it is done, something of a refused request stands: it is tried for ever. Its aggregate goes on meanwhile.
+  void undo_later(delivery_ptr d, const std::string& error) {
+    const auto& s = shared_.settings;
+    shared_.undos.failed(d->ref, error);
+    const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
+    const auto wait = restart_policy::backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
+    shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
+    telemetry::log(telemetry::level::error, "an undo fails and is tried again later; see: crema supervisors",
+                   {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
+                    {"undo", std::string(command_name(d->payload))},
+                    {"attempts", std::to_string(d->attempts)},
+                    {"wait_ms", std::to_string(wait.count())}});
+    send_after(this, wait, undo_again{d->ref});
+    failing_undos_.emplace(d->ref, std::move(d));
+  }
+
+  // It is activated again from what is durable, and its last record may not be yet: behind a round of the journal.
+  void restart_later(std::uint64_t id) {
+    ++shared_.contexts[context_.index].restarts;
+    const auto& s = shared_.settings;
+    const auto wait = restart_policy::backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
+    const auto self = caf::actor_cast<caf::actor>(this);
+    shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
+  }
+
+  // The message is kept for people to see; its asker gets an answer.
+  void dead_letter(delivery& d, const std::string& error) {
+    ++shared_.contexts[context_.index].dead_letters;
+    const auto r = shared_.new_record(d.to);
+    r->partition = guard_.where.partition;
+    copy_origin(*r, d);
+    r->dead_lettered = dead_letter_of(d, error, guard_.where, r->at);
+    if (d.replays != 0) r->dead_letters_removed.push_back(d.replays);
+    if (d.kind == delivery_kind::message) r->consumed.push_back(d.ref);
+    const auto written = shared_.journal.append({.guard = guard_, .record = r});
+    telemetry::log(telemetry::level::error, "a message failed too often and went to the dead letters; see: crema deadletters list",
+                   {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
+                    {"error", error},
+                    {"id", std::to_string(written ? written->sequence : 0)}});
+    if (!written) return;
+    if (d.kind == delivery_kind::message) return shared_.dispatcher.acknowledge(d);
+    d.depends_on = std::max(d.depends_on, written->sequence);
+    shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
+  }
+
+  services& shared_;
+  const context_declaration& context_;
+  const fence guard_;
+  inbox inbox_;
+  std::deque<delivery_ptr> stash_;  // until the reading from disk is done
+  active_entities entities_;
+  std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each until its next try
+  recently_heard heard_asks_, heard_messages_;
+  bool admits_requests_ = false;  // requests, asks and undos wait until the first barrier
+};
+
+}  // namespace
+
+caf::actor spawn_partition_supervisor(base_actor& parent, services& shared, const context_declaration& context, fence guard) {
+  return parent.spawn<partition_supervisor, caf::monitored>(shared, context, guard);
 }
 
 }  // namespace crema::actors

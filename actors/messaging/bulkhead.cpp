@@ -1,12 +1,19 @@
 #include "actors/messaging/bulkhead.hpp"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "base/telemetry/log.hpp"
 
 namespace crema::actors {
 
 namespace {
+
+constexpr std::size_t window_calls_max = 10000;  // by count as well as by time, so that a burst does not grow it
 
 struct sweep_deadlines {};
 
@@ -15,164 +22,268 @@ call_result result_of(rejection_kind refused) noexcept {
   return is_trouble(refused) ? call_result::neutral : call_result::success;
 }
 
-}  // namespace
+class bulkhead : public base_actor {
+ public:
+  bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
+      : base_actor(cfg),
+        shared_(shared),
+        context_(context),
+        settings_(shared.settings_of(context.index).bulkhead),
+        breaker_(settings_),
+        status_(shared.contexts[context.index].bulkhead) {}
 
-bulkhead::bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
-    : base_actor(cfg),
-      shared_(shared),
-      context_(context),
-      settings_(shared.settings_of(context.index).bulkhead),
-      breaker_(settings_),
-      status_(shared.contexts[context.index].bulkhead) {}
-
-caf::behavior bulkhead::make_behavior() {
-  publish();  // what a predecessor showed last is over
-  return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
-                [this](sweep_deadlines) {
-                  armed_for_ms_.reset();
-                  sweep();
-                });
-}
-
-void bulkhead::on_exit() {
-  const auto restarted = "The bulkhead of '" + context_.name + "' was restarted.";
-  for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, rejection::failed(restarted)});
-  calls_.clear();
-  for (auto& d : waiting_) refuse(*d, restarted, 1000);
-  waiting_.clear();
-}
-
-void bulkhead::receive(delivery_ptr d) {
-  if (d->kind != delivery_kind::ask) return shared_.dispatcher.deliver(std::move(d));
-  const auto now = shared_.time.steady_ms();
-  if (calls_.size() < settings_.concurrent_max) return pass(std::move(d), now);
-  if (waiting_.size() >= settings_.queued_max) return refuse(*d, "Too many requests wait for '" + context_.name + "'.", 1000);
-  d->deadline_ms = std::min(d->deadline_ms, now + settings_.call_timeout.count());
-  deadlines_.emplace(d->deadline_ms, 0);
-  waiting_.push_back(std::move(d));
-  publish();
-  arm();
-}
-
-void bulkhead::pass(delivery_ptr d, std::int64_t now) {
-  if (!breaker_.admit(now))
-    return refuse(*d, "The circuit of '" + context_.name + "' is open: it failed too often lately.",
-                  std::max<std::int64_t>(breaker_.open_for_ms(now), 1));
-  const auto number = ++numbers_;
-  call c{std::move(d->reply_to), d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
-  d->deadline_ms = c.deadline_ms;
-  d->ask = number;
-  d->reply_to = this;
-  deadlines_.emplace(c.deadline_ms, number);
-  calls_.emplace(number, std::move(c));
-  ++status_.passed;
-  publish();
-  arm();
-  shared_.dispatcher.deliver(std::move(d));
-}
-
-void bulkhead::on_reply(ask_reply_ptr reply) {
-  auto& r = *reply;
-  const auto at = calls_.find(r.ask);
-  if (at == calls_.end()) return;  // timed out meanwhile; a success is undone by its ticket
-  const auto result = r.refused ? result_of(r.refused->kind) : call_result::success;
-  if (result == call_result::failure) {
-    ++status_.failed;
-    failed_counter_.add();
-    last_error_ = r.refused->detail;
-  } else {
-    passed_counter_.add();
+  caf::behavior make_behavior() override {
+    publish();  // what a predecessor showed last is over
+    return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
+                  [this](sweep_deadlines) {
+                    armed_for_ms_.reset();
+                    sweep();
+                  });
   }
-  const auto c = std::move(at->second);
-  r.ask = c.ask;
-  send_to(c.asker, std::move(reply));
-  finish(at->first, c, result);
-}
 
-void bulkhead::finish(std::uint64_t number, const call& c, call_result result) {
-  const auto now = shared_.time.steady_ms();
-  deadlines_.erase({c.deadline_ms, number});
-  calls_.erase(number);
-  breaker_.report(now, result, now - c.began_ms);
-  publish();
-  if (!waiting_.empty()) pass_waiting();
-}
-
-void bulkhead::pass_waiting() {
-  const auto now = shared_.time.steady_ms();
-  while (!waiting_.empty() && calls_.size() < settings_.concurrent_max) {
-    auto d = std::move(waiting_.front());
-    waiting_.pop_front();
-    if (d->deadline_ms > now)
-      pass(std::move(d), now);
-    else
-      shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
+  void on_exit() override {
+    const auto restarted = "The bulkhead of '" + context_.name + "' was restarted.";
+    for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, rejection::failed(restarted)});
+    calls_.clear();
+    for (auto& d : waiting_) refuse(*d, restarted, 1000);
+    waiting_.clear();
   }
-  publish();
-}
 
-void bulkhead::sweep() {
-  const auto now = shared_.time.steady_ms();
-  bool a_waiting_one_is_late = false;
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
-    const auto number = deadlines_.begin()->second;
-    deadlines_.erase(deadlines_.begin());
-    if (number == 0) a_waiting_one_is_late = true;
-    const auto at = calls_.find(number);
-    if (at == calls_.end()) continue;
+  const char* name() const override { return "crema.bulkhead"; }
+
+ private:
+  struct call {
+    caf::actor asker;
+    std::uint64_t ask = 0;  // the asker's own number
+    std::int64_t began_ms = 0, deadline_ms = 0;
+  };
+
+  void receive(delivery_ptr d) {
+    if (d->kind != delivery_kind::ask) return shared_.dispatcher.deliver(std::move(d));
+    const auto now = shared_.time.steady_ms();
+    if (calls_.size() < settings_.concurrent_max) return pass(std::move(d), now);
+    if (waiting_.size() >= settings_.queued_max) return refuse(*d, "Too many requests wait for '" + context_.name + "'.", 1000);
+    d->deadline_ms = std::min(d->deadline_ms, now + settings_.call_timeout.count());
+    deadlines_.emplace(d->deadline_ms, 0);
+    waiting_.push_back(std::move(d));
+    publish();
+    arm();
+  }
+
+  void pass(delivery_ptr d, std::int64_t now) {
+    if (!breaker_.admit(now))
+      return refuse(*d, "The circuit of '" + context_.name + "' is open: it failed too often lately.",
+                    std::max<std::int64_t>(breaker_.open_for_ms(now), 1));
+    const auto number = ++numbers_;
+    call c{std::move(d->reply_to), d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
+    d->deadline_ms = c.deadline_ms;
+    d->ask = number;
+    d->reply_to = this;
+    deadlines_.emplace(c.deadline_ms, number);
+    calls_.emplace(number, std::move(c));
+    ++status_.passed;
+    publish();
+    arm();
+    shared_.dispatcher.deliver(std::move(d));
+  }
+
+  void on_reply(ask_reply_ptr reply) {
+    auto& r = *reply;
+    const auto at = calls_.find(r.ask);
+    if (at == calls_.end()) return;  // timed out meanwhile; a success is undone by its ticket
+    const auto result = r.refused ? result_of(r.refused->kind) : call_result::success;
+    if (result == call_result::failure) {
+      ++status_.failed;
+      failed_counter_.add();
+      last_error_ = r.refused->detail;
+    } else {
+      passed_counter_.add();
+    }
     const auto c = std::move(at->second);
-    ++status_.timed_out;
-    timed_out_counter_.add();
-    last_error_ = "'" + context_.name + "' did not answer in time.";
-    send_reply(c.asker, {c.ask, rejection::timed_out(last_error_)});
-    finish(number, c, call_result::failure);
+    r.ask = c.ask;
+    send_to(c.asker, std::move(reply));
+    finish(at->first, c, result);
   }
-  if (a_waiting_one_is_late) {
-    std::erase_if(waiting_, [&](const delivery_ptr& d) {
-      if (d->deadline_ms > now) return false;
-      shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
-      return true;
-    });
+
+  void finish(std::uint64_t number, const call& c, call_result result) {
+    const auto now = shared_.time.steady_ms();
+    deadlines_.erase({c.deadline_ms, number});
+    calls_.erase(number);
+    breaker_.report(now, result, now - c.began_ms);
+    publish();
+    if (!waiting_.empty()) pass_waiting();
+  }
+
+  void pass_waiting() {
+    const auto now = shared_.time.steady_ms();
+    while (!waiting_.empty() && calls_.size() < settings_.concurrent_max) {
+      auto d = std::move(waiting_.front());
+      waiting_.pop_front();
+      if (d->deadline_ms > now)
+        pass(std::move(d), now);
+      else
+        shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
+    }
     publish();
   }
-  arm();
+
+  void sweep() {
+    const auto now = shared_.time.steady_ms();
+    bool a_waiting_one_is_late = false;
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+      const auto number = deadlines_.begin()->second;
+      deadlines_.erase(deadlines_.begin());
+      if (number == 0) a_waiting_one_is_late = true;
+      const auto at = calls_.find(number);
+      if (at == calls_.end()) continue;
+      const auto c = std::move(at->second);
+      ++status_.timed_out;
+      timed_out_counter_.add();
+      last_error_ = "'" + context_.name + "' did not answer in time.";
+      send_reply(c.asker, {c.ask, rejection::timed_out(last_error_)});
+      finish(number, c, call_result::failure);
+    }
+    if (a_waiting_one_is_late) {
+      std::erase_if(waiting_, [&](const delivery_ptr& d) {
+        if (d->deadline_ms > now) return false;
+        shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
+        return true;
+      });
+      publish();
+    }
+    arm();
+  }
+
+  // One timer, for the earliest deadline. A later one than needed is left to run out: it finds nothing, or what is next.
+  void arm() {
+    if (deadlines_.empty()) return;
+    const auto next = deadlines_.begin()->first;
+    if (armed_for_ms_ && *armed_for_ms_ <= next) return;
+    armed_for_ms_ = next;
+    send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), sweep_deadlines{});
+  }
+
+  void refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms) {
+    ++status_.refused;
+    refused_counter_.add();
+    shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
+  }
+
+  telemetry::counter counter_of(const char* result) const {
+    return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks by how they ended",
+                                        {{"context", context_.name}, {"result", result}});
+  }
+
+  // For people who look from outside: health, metrics, /actuator/circuitbreakers.
+  void publish() {
+    const auto window = breaker_.window();
+    status_.state.store(breaker_.state(), std::memory_order_relaxed);
+    status_.calls.store(window.calls, std::memory_order_relaxed);
+    status_.window_failed.store(window.failed, std::memory_order_relaxed);
+    status_.window_slow.store(window.slow, std::memory_order_relaxed);
+    status_.in_flight.store(static_cast<std::uint32_t>(calls_.size()), std::memory_order_relaxed);
+    status_.queued.store(static_cast<std::uint32_t>(waiting_.size()), std::memory_order_relaxed);
+    if (breaker_.state() == seen_) return;
+    seen_ = breaker_.state();
+    if (const auto at_opening = breaker_.at_opening(); seen_ == circuit_state::open)
+      status_.opening.set(circuit_opening{shared_.time.wall(), at_opening, at_opening.failed > 0 ? last_error_ : std::string()});
+    telemetry::log(telemetry::level::warn, "a circuit changed its state",
+                   {{"context", context_.name}, {"state", std::string(name_of(seen_))}});
+  }
+
+  services& shared_;
+  const context_declaration& context_;
+  const bulkhead_settings settings_;
+  circuit_breaker breaker_;
+  circuit_state seen_ = circuit_state::closed;
+  std::string last_error_;  // of a call that failed
+  boost::unordered_flat_map<std::uint64_t, call> calls_;
+  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;
+  std::deque<delivery_ptr> waiting_;
+  std::uint64_t numbers_ = 0;
+  std::optional<std::int64_t> armed_for_ms_;
+  bulkhead_status& status_;
+  const telemetry::counter passed_counter_ = counter_of("answered"), refused_counter_ = counter_of("refused"),
+                           timed_out_counter_ = counter_of("timed_out"), failed_counter_ = counter_of("failed");
+};
+
+}  // namespace
+
+caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context) {
+  return parent.spawn<bulkhead, caf::monitored>(shared, context);
 }
 
-// One timer, for the earliest deadline. A later one than needed is left to run out: it finds nothing, or what is next.
-void bulkhead::arm() {
-  if (deadlines_.empty()) return;
-  const auto next = deadlines_.begin()->first;
-  if (armed_for_ms_ && *armed_for_ms_ <= next) return;
-  armed_for_ms_ = next;
-  send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), sweep_deadlines{});
+bool circuit_breaker::admit(std::int64_t now_ms) {
+  if (state_ == circuit_state::open && now_ms - opened_ms_ >= settings_.open_time.count()) {
+    state_ = circuit_state::half_open;
+    half_opened_ms_ = now_ms;
+    probes_out_ = probes_good_ = 0;
+  }
+  if (state_ == circuit_state::closed) return true;
+  if (state_ == circuit_state::open || probes_out_ >= settings_.half_open_probes) return false;
+  ++probes_out_;
+  return true;
 }
 
-void bulkhead::refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms) {
-  ++status_.refused;
-  refused_counter_.add();
-  shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
+void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms) {
+  if (state_ == circuit_state::open) return;                                                 // a call from before it opened
+  if (state_ == circuit_state::half_open && now_ms - duration_ms < half_opened_ms_) return;  // likewise: no probe
+  if (result == call_result::neutral) {
+    if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
+    return;
+  }
+  const bool failed = result == call_result::failure;
+  const bool slow = duration_ms >= settings_.slow_call.count();
+  if (state_ == circuit_state::half_open) {
+    if (failed || slow) {
+      counts_ = {1, failed ? 1U : 0U, slow ? 1U : 0U};
+      open(now_ms);
+    } else if (++probes_good_ >= settings_.half_open_probes) {
+      close();
+    }
+    return;
+  }
+  errors_in_a_row_ = failed ? errors_in_a_row_ + 1 : 0;
+  calls_.push_back({now_ms, failed, slow});
+  ++counts_.calls;
+  counts_.failed += failed ? 1U : 0U;
+  counts_.slow += slow ? 1U : 0U;
+  drop_older_than(now_ms - settings_.window.count());
+  if (too_many()) open(now_ms);
 }
 
-telemetry::counter bulkhead::counter_of(const char* result) const {
-  return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks by how they ended",
-                                      {{"context", context_.name}, {"result", result}});
+std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
+  return state_ == circuit_state::open ? std::max<std::int64_t>(0, opened_ms_ + settings_.open_time.count() - now_ms) : 0;
 }
 
-// For people who look from outside: health, metrics, /actuator/circuitbreakers.
-void bulkhead::publish() {
-  const auto window = breaker_.window();
-  status_.state.store(breaker_.state(), std::memory_order_relaxed);
-  status_.calls.store(window.calls, std::memory_order_relaxed);
-  status_.window_failed.store(window.failed, std::memory_order_relaxed);
-  status_.window_slow.store(window.slow, std::memory_order_relaxed);
-  status_.in_flight.store(static_cast<std::uint32_t>(calls_.size()), std::memory_order_relaxed);
-  status_.queued.store(static_cast<std::uint32_t>(waiting_.size()), std::memory_order_relaxed);
-  if (breaker_.state() == seen_) return;
-  seen_ = breaker_.state();
-  if (const auto at_opening = breaker_.at_opening(); seen_ == circuit_state::open)
-    status_.opening.set(circuit_opening{shared_.time.wall(), at_opening, at_opening.failed > 0 ? last_error_ : std::string()});
-  telemetry::log(telemetry::level::warn, "a circuit changed its state",
-                 {{"context", context_.name}, {"state", std::string(name_of(seen_))}});
+void circuit_breaker::drop_older_than(std::int64_t ms) {
+  while (!calls_.empty() && (calls_.front().at_ms <= ms || calls_.size() > window_calls_max)) {
+    --counts_.calls;
+    counts_.failed -= calls_.front().failed ? 1U : 0U;
+    counts_.slow -= calls_.front().slow ? 1U : 0U;
+    calls_.pop_front();
+  }
+}
+
+bool circuit_breaker::too_many() const noexcept {
+  if (settings_.consecutive_errors > 0 && errors_in_a_row_ >= settings_.consecutive_errors) return true;
+  if (counts_.calls < settings_.window_calls_min) return false;
+  return counts_.failed * 100 >= settings_.failure_rate_percent * counts_.calls ||
+         (counts_.slow > 0 && counts_.slow * 100 >= settings_.slow_rate_percent * counts_.calls);
+}
+
+void circuit_breaker::open(std::int64_t now_ms) {
+  at_opening_ = counts_;
+  close();
+  state_ = circuit_state::open;
+  opened_ms_ = now_ms;
+}
+
+void circuit_breaker::close() {
+  state_ = circuit_state::closed;
+  calls_.clear();
+  counts_ = {};
+  errors_in_a_row_ = 0;
 }
 
 }  // namespace crema::actors

@@ -2,60 +2,59 @@
 // circuit breaker. Every ask that passes ends in exactly one of reply, refusal, time-out.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
-#include <memory>
-#include <set>
-#include <string>
-#include <utility>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/circuit_breaker.hpp"
 #include "actors/runtime/services.hpp"
+#include "actors/settings.hpp"
 
 namespace crema::actors {
 
-class bulkhead : public base_actor {
- public:
-  bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context);
+caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context);
 
-  caf::behavior make_behavior() override;
-  void on_exit() override;
-  const char* name() const override { return "crema.bulkhead"; }
+enum class call_result : std::uint8_t {
+  success,
+  failure,
+  neutral,  ///< says nothing about the partner's health (it is switched off, or the caller gave up)
+};
+
+/// When a partner is doing badly, stop asking it for a while. Pure: time is passed in; one owner, no lock.
+class circuit_breaker {
+ public:
+  explicit circuit_breaker(const bulkhead_settings& s) : settings_(s) {}
+
+  /// May a call go through now? In half-open state only so many probes at a time.
+  bool admit(std::int64_t now_ms);
+  /// Each admitted call reports once.
+  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms);
+
+  circuit_state state() const noexcept { return state_; }
+  /// How long it stays open; 0 where it is not.
+  std::int64_t open_for_ms(std::int64_t now_ms) const noexcept;
+
+  circuit_counts window() const noexcept { return counts_; }
+  /// The window as it was when the circuit opened last. A probe that fails opens it again, and is then the only call of it.
+  circuit_counts at_opening() const noexcept { return at_opening_; }
 
  private:
   struct call {
-    caf::actor asker;
-    std::uint64_t ask = 0;  // the asker's own number
-    std::int64_t began_ms = 0, deadline_ms = 0;
+    std::int64_t at_ms;
+    bool failed;
+    bool slow;
   };
+  void drop_older_than(std::int64_t ms);
+  bool too_many() const noexcept;
+  void open(std::int64_t now_ms);
+  void close();
 
-  void receive(delivery_ptr d);
-  void pass(delivery_ptr d, std::int64_t now);
-  void on_reply(ask_reply_ptr reply);
-  void finish(std::uint64_t number, const call& c, call_result result);
-  void pass_waiting();
-  void sweep();
-  void arm();
-  void refuse(delivery& d, const std::string& why, std::int64_t retry_after_ms);
-  telemetry::counter counter_of(const char* result) const;
-  void publish();
-
-  services& shared_;
-  const context_declaration& context_;
   const bulkhead_settings settings_;
-  circuit_breaker breaker_;
-  circuit_state seen_ = circuit_state::closed;
-  std::string last_error_;  // of a call that failed
-  boost::unordered_flat_map<std::uint64_t, call> calls_;
-  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;
-  std::deque<delivery_ptr> waiting_;
-  std::uint64_t numbers_ = 0;
-  std::optional<std::int64_t> armed_for_ms_;
-  bulkhead_status& status_;
-  const telemetry::counter passed_counter_ = counter_of("answered"), refused_counter_ = counter_of("refused"),
-                           timed_out_counter_ = counter_of("timed_out"), failed_counter_ = counter_of("failed");
+  circuit_state state_ = circuit_state::closed;
+  std::deque<call> calls_;
+  circuit_counts counts_, at_opening_;
+  std::uint32_t errors_in_a_row_ = 0;
+  std::int64_t opened_ms_ = 0, half_opened_ms_ = 0;
+  std::uint32_t probes_out_ = 0, probes_good_ = 0;
 };
 
 }  // namespace crema::actors

@@ -1,7 +1,11 @@
 #include "actors/messaging/relay.hpp"
 
+#include <map>
+#include <optional>
 #include <utility>
+#include <vector>
 
+#include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -12,73 +16,164 @@ constexpr std::size_t batch_messages_max = 1000, batch_bytes_max = 256U << 10U;
 constexpr milliseconds send_again_after{500};
 
 struct lane_is_on_disk {};
+struct predecessor_is_on_disk {};
 struct look_for_receipt {
   storage::message_id of;
 };
 
+// Sends what a context's aggregates in another shard are told: one lane of the outbox, a batch at a time, until its receipt comes. So the
+// messages keep their order, and a receiver that stands still has no more than one batch.
+// A batch or its receipt may be lost. It is sent again, to the leader of that shard, and `arrivals` knows it.
+class relay : public base_actor {
+ public:
+  relay(caf::actor_config& cfg, services& shared, fence guard)
+      : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
+
+  caf::behavior make_behavior() override {
+    // Before the barrier: what comes behind it finds somebody.
+    shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));
+    wait_for_disk();
+    return handle([this](more_leaves) { wait_for_disk(); },
+                  [this](lane_is_on_disk) {
+                    waits_for_disk_ = false;
+                    if (std::exchange(has_more_, false)) wait_for_disk();
+                    send_next();
+                  },
+                  [this](const batch_receipt& r) { take_receipt(r); },
+                  [this](const look_for_receipt& m) {
+                    if (under_way_ && under_way_->what.last == m.of) send_now();
+                  });
+  }
+
+  const char* name() const override { return "crema.relay"; }
+
+ private:
+  struct sent {
+    message_batch what;
+    std::vector<storage::outbox_ref> refs;
+  };
+
+  // Nothing leaves that a crash could still undo; and what a predecessor has consumed is gone from disk by then.
+  void wait_for_disk() {
+    has_more_ = waits_for_disk_;
+    if (std::exchange(waits_for_disk_, true)) return;
+    if (!shared_.journal.append_and_tell({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
+  }
+
+  void send_next() {
+    if (under_way_) return;
+    under_way_ = read_next();
+    if (under_way_) send_now();
+  }
+
+  void send_now() {
+    shared_.send_to_shard(under_way_->what);
+    send_after(this, send_again_after, look_for_receipt{under_way_->what.last});
+  }
+
+  std::optional<sent> read_next() const {
+    sent next{{shared_.settings.place.shard, to_, guard_.where.context, {}, {}}, {}};
+    auto& messages = next.what.messages;
+    const auto prefix = storage::lane_prefix(guard_.where);
+    const auto now = shared_.store.read();
+    const auto at = now->open(storage::table::outbox);
+    for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}));
+         there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
+         there = at->next()) {
+      next.refs.push_back(storage::parse_outbox_key(at->key()));
+      messages.append(at->value().substr(1));  // behind the mark that it is no hold
+    }
+    if (next.refs.empty()) return std::nullopt;
+    next.what.last = next.refs.back().id;
+    return next;
+  }
+
+  void take_receipt(const batch_receipt& r) {
+    if (!under_way_ || r.last != under_way_->what.last) return;  // of a batch that was sent again
+    const auto consumption = shared_.new_record({guard_.where.context, 0, {}});
+    consumption->consumed = std::move(under_way_->refs);
+    if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
+    taken_ = r.last;
+    under_way_.reset();
+    send_next();
+  }
+
+  services& shared_;
+  const fence guard_;
+  const shard_id to_;
+  storage::message_id taken_;  // the last one that the other shard has
+  std::optional<sent> under_way_;
+  bool waits_for_disk_ = false, has_more_ = false;
+};
+
+// Takes in what other shards tell the aggregates of this one, each message once: how far each of them has come stands in the same record
+// as the messages. From there they go their way as all others do.
+class arrivals : public base_actor {
+ public:
+  arrivals(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
+
+  caf::behavior make_behavior() override {
+    shared_.journal.after_durable(this, predecessor_is_on_disk{});
+    return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
+                  [this](const arriving& a) {
+                    if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
+                    try {
+                      take(a);
+                    } catch (const decode_error& e) {
+                      telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
+                                     {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
+                    }
+                  });
+  }
+
+  const char* name() const override { return "crema.arrivals"; }
+
+ private:
+  storage::message_id& last_from(shard_id from, std::uint16_t context) {
+    const auto [at, fresh] = last_.try_emplace({from, context});
+    if (fresh) at->second = storage::read_arrivals(*shared_.store.read(), from, context);
+    return at->second;
+  }
+
+  void take(const arriving& a) {
+    const auto& b = a.what;
+    auto& last = last_from(b.from, b.context);
+    append_request request;
+    request.on_durable.push_back(
+        [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
+          receipt.next_sequence = log.durable();
+          done(receipt);
+        });
+    if (b.last <= last) {
+      shared_.journal.append(std::move(request));
+      return;
+    }
+    request.record = shared_.new_record({b.context, 0, {}});
+    request.record->arrived_from = b.from;
+    for (wire::reader in(b.messages); !in.done();) {
+      auto m = storage::decode_message(in, shared_.types);
+      if (m.ref.id <= last) continue;
+      m.first_id = m.ref.id;
+      m.causation = 0;  // this record's: sequences of another shard mean nothing here
+      m.ref.where = shared_.lane_of(m.to);
+      request.record->messages.push_back(std::move(m));
+    }
+    request.not_before = b.last.sequence + 1;  // so that what follows comes later in the events of all shards
+    const auto written = shared_.journal.append(std::move(request));
+    if (!written) return quit();
+    last = b.last;
+    for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
+  }
+
+  services& shared_;
+  bool is_ready_ = false;                                                   // what a predecessor took in is on disk
+  std::map<std::pair<shard_id, std::uint16_t>, storage::message_id> last_;  // that was appended here
+};
+
 }  // namespace
 
-relay::relay(caf::actor_config& cfg, services& shared, fence guard)
-    : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
+caf::actor spawn_relay(base_actor& parent, services& shared, fence guard) { return parent.spawn<relay, caf::monitored>(shared, guard); }
 
-caf::behavior relay::make_behavior() {
-  shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));  // before the barrier: what comes behind it finds somebody
-  wait_for_disk();
-  return handle([this](more_leaves) { wait_for_disk(); },
-                [this](lane_is_on_disk) {
-                  waits_for_disk_ = false;
-                  if (std::exchange(has_more_, false)) wait_for_disk();
-                  send_next();
-                },
-                [this](const batch_receipt& r) { take_receipt(r); },
-                [this](const look_for_receipt& m) {
-                  if (under_way_ && under_way_->what.last == m.of) send_now();
-                });
-}
-
-// Nothing leaves that a crash could still undo; and what a predecessor has consumed is gone from disk by then.
-void relay::wait_for_disk() {
-  has_more_ = waits_for_disk_;
-  if (std::exchange(waits_for_disk_, true)) return;
-  if (!shared_.journal.append_and_tell({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
-}
-
-void relay::send_next() {
-  if (under_way_) return;
-  under_way_ = read_next();
-  if (under_way_) send_now();
-}
-
-void relay::send_now() {
-  shared_.send_to_shard(under_way_->what);
-  send_after(this, send_again_after, look_for_receipt{under_way_->what.last});
-}
-
-std::optional<relay::sent> relay::read_next() const {
-  sent next{{shared_.settings.place.shard, to_, guard_.where.context, {}, {}}, {}};
-  auto& messages = next.what.messages;
-  const auto prefix = storage::lane_prefix(guard_.where);
-  const auto now = shared_.store.read();
-  const auto at = now->open(storage::table::outbox);
-  for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}));
-       there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
-       there = at->next()) {
-    next.refs.push_back(storage::parse_outbox_key(at->key()));
-    messages.append(at->value().substr(1));  // behind the mark that it is no hold
-  }
-  if (next.refs.empty()) return std::nullopt;
-  next.what.last = next.refs.back().id;
-  return next;
-}
-
-void relay::take_receipt(const batch_receipt& r) {
-  if (!under_way_ || r.last != under_way_->what.last) return;  // of a batch that was sent again
-  const auto consumption = shared_.new_record({guard_.where.context, 0, {}});
-  consumption->consumed = std::move(under_way_->refs);
-  if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
-  taken_ = r.last;
-  under_way_.reset();
-  send_next();
-}
+caf::actor spawn_arrivals(base_actor& parent, services& shared) { return parent.spawn<arrivals, caf::monitored>(shared); }
 
 }  // namespace crema::actors

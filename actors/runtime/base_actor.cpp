@@ -1,12 +1,13 @@
 #include "actors/runtime/base_actor.hpp"
 
-#if defined(__SANITIZE_THREAD__)
-#include <sanitizer/tsan_interface.h>
-#endif
+#include <caf/actor_clock.hpp>
+#include <caf/actor_system.hpp>
 
 namespace crema::actors {
 
 namespace {
+
+caf::empty_type_erased_tuple no_content;
 
 // CAF itself is not built for the thread sanitizer, which therefore cannot see that a mailbox hands memory over from one thread to the
 // next. These tell it. In other builds they do nothing.
@@ -19,6 +20,26 @@ void happens_after(const void*) {}
 #endif
 
 }  // namespace
+
+sealed_envelope::sealed_envelope() : caf::mailbox_element(nullptr, caf::make_message_id(), {}) {}
+caf::type_erased_tuple& sealed_envelope::content() { return no_content; }
+const caf::type_erased_tuple& sealed_envelope::content() const { return no_content; }
+caf::message sealed_envelope::move_content_to_message() { return {}; }
+caf::message sealed_envelope::copy_content_to_message() const { return {}; }
+
+void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox_element_ptr sent) {
+  if (!to) return;
+  auto& timers = to->home_system().clock();
+  timers.schedule_message(timers.now() + delay, caf::actor_cast<caf::strong_actor_ptr>(to), std::move(sent));
+}
+
+}  // namespace crema::actors
+
+#if defined(__SANITIZE_THREAD__)
+#include <sanitizer/tsan_interface.h>
+#endif
+
+namespace crema::actors {
 
 // CAF ends an actor that has no behavior.
 caf::behavior base_actor::stay_alive() {
@@ -76,7 +97,7 @@ bool base_actor::cleanup(caf::error&& reason, caf::execution_unit* host) {
 }
 
 void base_actor::on_destroy() {
-  happens_after(this);  // by whoever drops the last handle
+  happens_after(this);  // by the thread that drops the last handle
   caf::event_based_actor::on_destroy();
 }
 

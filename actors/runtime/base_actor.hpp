@@ -1,17 +1,50 @@
-// What every actor of Crema derives from: CAF's event-based actor, with a shorter way from its mailbox to a handler (docs/adr/0076).
+// How a message gets into an actor's mailbox, and from there to its handler (docs/adr/0076). A message is one value of any type.
 //
-// Streams, receive time-outs and skipped messages do not work here. CAF looks for all of them with each message.
+// CAF's own send() compiles 250 functions for each type, to print, copy and serialise it; these messages never leave the process. Streams,
+// receive time-outs and skipped messages do not work here: CAF looks for all of them with each message. Sending is thread-safe.
 #pragma once
 
+#include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/mailbox_element.hpp>
+#include <chrono>
 #include <functional>
 #include <typeinfo>
-
-#include "actors/runtime/envelope.hpp"
+#include <utility>
 
 namespace crema::actors {
 
+/// To CAF, it is empty: only base_actor looks inside.
+class sealed_envelope : public caf::mailbox_element {
+ public:
+  sealed_envelope();
+  caf::type_erased_tuple& content() override;
+  const caf::type_erased_tuple& content() const override;
+  caf::message move_content_to_message() override;
+  caf::message copy_content_to_message() const override;
+};
+
+template <class Message>
+struct envelope final : sealed_envelope {
+  explicit envelope(Message&& m) : message(std::move(m)) {}
+  Message message;
+};
+
+void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox_element_ptr sent);
+
+/// What is sent to nobody, or to an actor that has ended, is destroyed.
+template <class Message>
+void send_to(const caf::actor& to, Message message) {
+  if (to) to->enqueue(caf::mailbox_element_ptr(new envelope<Message>(std::move(message))), nullptr);
+}
+
+template <class Message>
+void send_after(const caf::actor& to, std::chrono::nanoseconds delay, Message message) {
+  schedule(to, delay, caf::mailbox_element_ptr(new envelope<Message>(std::move(message))));
+}
+
+/// What every actor of Crema derives from.
 class base_actor : public caf::event_based_actor {
  public:
   using caf::event_based_actor::enqueue;

@@ -21,8 +21,8 @@
 #include <thread>
 #include <vector>
 
+#include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
-#include "actors/runtime/envelope.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "storage/journal/journal.hpp"

@@ -13,7 +13,7 @@ namespace {
 // A delivery comes back once for each receiver that failed with it. More often than this means that none lives long enough.
 constexpr std::uint8_t returns_max = 8;
 
-// Whom the events of a context may tell something, directly or by those who are told.
+// The contexts that the events of this one may send to, directly or through others.
 std::vector<std::uint16_t> receivers_behind(const system_declaration& system, std::uint16_t context) {
   std::vector<std::uint16_t> found, look_at{context};
   const auto add = [&](std::uint16_t receiver, bool tells_others) {
@@ -241,7 +241,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
   auto again = std::make_shared<delivery>(std::move(d));
   again->acknowledged = false;
   if (stopping()) {
-    again->depends_on = 0;  // that it stops rests on nothing
+    again->depends_on = 0;  // that it stops depends on no record
     if (shared_.closing) refuse(*again, why_it_ends(*again));
     again->acknowledged = true;
     return;

@@ -1,23 +1,335 @@
-// Brings messages to their receivers, and answers to who waits for them. Counts what is under way.
+// The messages between the actors of one node: what they are, where they go, and what is under way. The dispatcher, at the end, brings
+// them to their receivers. It, the directory and the lists of what is pending exist once a node, and are thread-safe.
 //
-// Called by every actor and by the front door, on any thread. A delivery ends in exactly one way: refused, replied to or acknowledged.
-// No answer leaves the node before what it rests on is durable: a request's answer waits here for that place in the journal, a reply
-// takes the place along.
+// Nothing is ever silently lost: a delivery that its receiver dropped comes back to its supervisor, an ask that nobody answered answers
+// "failed", a partner's step that no record confirmed undoes itself. The destructors see to that, so any actor may be killed at any moment.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <atomic>
+#include <caf/actor.hpp>
+#include <compare>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
-#include "actors/runtime/message.hpp"
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/status.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "behaviors/core/front_door.hpp"
+#include "storage/journal/record.hpp"
 
 namespace crema::actors {
 
 struct committed_batch;
+struct services;
 
+enum class delivery_kind : std::uint8_t {
+  request,  ///< from the front door: answered through on_answer
+  ask,      ///< from another aggregate's chain: answered to reply_to
+  message,  ///< durable: consumed by the receiver's record
+  undo,     ///< durable: takes back a step that an asker did not confirm
+};
+
+struct delivery {
+  delivery(services& node, delivery_kind is) : shared(&node), kind(is) {}
+  delivery(delivery&&) = default;
+  delivery& operator=(delivery&&) = default;
+  ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
+
+  services* shared;
+  delivery_kind kind;
+  bool recorded = false;       ///< its step was appended: only the journal knows whether it is durable
+  bool acknowledged = false;   ///< handled, refused or consumed
+  std::uint8_t returns = 0;    ///< how often it came back unhandled
+  std::uint32_t attempts = 0;  ///< how often its handler failed
+  std::uint64_t epoch = 0;     ///< in which its partition took it on; 0: not yet
+  storage::address to, from;
+  value payload;  ///< undo: empty where there is nothing but the hold to consume
+  std::uint64_t causation = 0;
+  storage::address correlation;
+  trace_context trace;
+  bool compensating = false;
+  std::int64_t deadline_ms = 0;  ///< steady; 0: none
+  std::int64_t sent_us = 0;      ///< steady
+  std::uint64_t depends_on = 0;  ///< the last record that whatever is answered to it depends on: no answer leaves before that is durable
+  bool may_come_twice = false;   ///< it came over a link that repeats: its receiver looks whether it was here before
+
+  // request
+  bool creates = false;
+  std::optional<std::uint64_t> expected_version;
+  as_read read_only;
+  std::optional<idempotency_key> idempotency;
+  answer_handler on_answer;
+  std::uint64_t replays = 0;  ///< the dead letter that its record takes away; 0: none
+  // ask
+  std::uint64_t ask = 0;
+  caf::actor reply_to;
+  value undo_command;
+  // message, undo
+  storage::outbox_ref ref;
+};
+using delivery_ptr = std::shared_ptr<delivery>;
+/// Of a command, for spans and logs. An undo may have none.
+inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
+/// Deliveries, stored messages and records say in the same way which conversation they continue.
+template <class To, class From>
+void copy_origin(To& to, const From& from) {
+  to.causation = from.causation;
+  to.correlation = from.correlation;
+  to.trace = from.trace;
+}
+/// Durable: whatever befalls its handler, it comes again until it is consumed. For any other delivery somebody awaits an answer.
+inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
+/// The rules' own "no" is an answer like another; these say that something is out of order.
+constexpr bool is_trouble(rejection_kind k) noexcept {
+  return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;
+}
+
+using stored_message_ptr = std::shared_ptr<const storage::stored_message>;
+
+/// A partner's step that waits for its asker's record. Confirmed, its messages become the asker's to send; destroyed without,
+/// it is undone.
+class hold_ticket {
+ public:
+  /// `step` was appended, and holds.
+  hold_ticket(services& shared, std::shared_ptr<const storage::journal_record> step) : shared_(shared), step_(std::move(step)) {}
+  hold_ticket(const hold_ticket&) = delete;
+  hold_ticket& operator=(const hold_ticket&) = delete;
+  ~hold_ticket();
+
+  storage::outbox_ref ref() const noexcept { return step_->hold_ref(); }
+  const std::vector<storage::stored_message>& messages() const noexcept { return step_->held->messages; }
+  /// The asker's record is appended.
+  void confirm();
+
+ private:
+  services& shared_;
+  std::shared_ptr<const storage::journal_record> step_;
+  bool confirmed_ = false;
+};
+
+struct ask_reply {
+  std::uint64_t ask = 0;
+  std::optional<rejection> refused = {};
+  value answer = {};
+  std::uint64_t depends_on = 0;              ///< as a delivery's
+  std::shared_ptr<hold_ticket> ticket = {};  ///< null where the partner recorded nothing
+};
+using ask_reply_ptr = std::shared_ptr<ask_reply>;
+inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
+
+/// To the relay of a lane that leaves for another shard: a message was recorded.
+struct more_leaves {};
+
+/// For the fault keeper: a delivery by a link that has a fault. While `watch` lives, others take the detour as well.
+struct detoured {
+  delivery_ptr what;
+  std::shared_ptr<void> watch;
+};
+/// To it: a fault was added or removed.
+struct faults_changed {};
+
+/// One receiver, if there is one now.
+using handle_slot = synchronized<caf::actor>;
+
+/// Which actor takes the messages of each lane now. A stopped context has none.
+class directory {
+ public:
+  directory(std::size_t contexts, std::uint16_t partitions, shard_id shards)
+      : partitions_per_context_(partitions),
+        shards_(shards),
+        partitions_(contexts * partitions),
+        bulkheads_(contexts),
+        notifiers_(contexts),
+        relays_(contexts * shards) {}
+
+  handle_slot& partition(storage::lane where) { return partitions_[where.context * partitions_per_context_ + where.partition]; }
+  handle_slot& bulkhead(std::uint16_t context) { return bulkheads_[context]; }
+  handle_slot& notifier(std::uint16_t context) { return notifiers_[context]; }
+  handle_slot& relay(storage::lane where) { return relays_[where.context * shards_ + *storage::leaves_for(where)]; }
+  handle_slot timers, fault_keeper, arrivals;
+
+  void clear() {
+    for (auto* all : {&partitions_, &bulkheads_, &notifiers_, &relays_})
+      for (auto& slot : *all) slot.set({});
+    for (auto* slot : {&timers, &fault_keeper, &arrivals}) slot->set({});
+  }
+
+ private:
+  const std::size_t partitions_per_context_, shards_;
+  std::vector<handle_slot> partitions_, bulkheads_, notifiers_, relays_;
+};
+
+// Steps that wait for their askers' records, and may yet be taken back: whose each is, and for whom.
+//
+// Problem: an asker that gives up (its actor or its bulkhead failed) cannot undo a step that its partner is only about to take. Asked
+// again, the partner would find it done, say so without recording anything, and then the undo would come. Solution: while a step waits,
+// nobody is told that nothing had to be done.
+class pending_holds {
+ public:
+  /// An aggregate without its key. Number 0: not known.
+  struct aggregate {
+    std::uint16_t context = 0;
+    std::uint64_t id = 0;
+    friend auto operator<=>(const aggregate&, const aggregate&) = default;
+  };
+  struct step {
+    aggregate whose;
+    storage::outbox_ref ref;  ///< of its hold
+    aggregate asker;          ///< number 0: it ended with an earlier run of the node
+  };
+
+  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    s.askers[{{whose.context, whose.id}, ref}] = {asker.context, asker.id};
+  }
+  /// Confirmed, or undone.
+  void leave(const storage::address& whose, const storage::outbox_ref& ref) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    s.askers.erase({{whose.context, whose.id}, ref});
+  }
+  bool any(const storage::address& whose) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    const aggregate wanted{whose.context, whose.id};
+    const auto at = s.askers.lower_bound({wanted, {}});
+    return at != s.askers.end() && at->first.first == wanted;
+  }
+  std::vector<step> all() {
+    std::vector<step> found;
+    for (auto& s : shards_) {
+      const std::lock_guard lock(s.mutex);
+      for (const auto& [key, asker] : s.askers) found.push_back({key.first, key.second, asker});
+    }
+    return found;
+  }
+
+ private:
+  struct shard {
+    std::mutex mutex;
+    std::map<std::pair<aggregate, storage::outbox_ref>, aggregate> askers;
+  };
+  shard& shard_of(const storage::address& a) noexcept { return shards_[(a.id + a.context) % shards_.size()]; }
+
+  std::array<shard, 64> shards_;  // so that contexts and partitions rarely meet
+};
+
+// What takes the steps of failed chains back and has not come to its end: undos, and the messages that they cause.
+//
+// Problem: until such a delivery is consumed, something of a refused request stands. Solution: it is never given up. Tried in vain as
+// often as any message, it waits aside, while its aggregate goes on, and is tried again with a growing back-off; here stands which these
+// are. Entered when it is sent, left when the record that consumes it is appended.
+class pending_undos {
+ public:
+  struct entry {
+    storage::outbox_ref ref;
+    storage::address subject;
+    std::string command;
+    std::uint32_t tries = 0;  ///< in vain, in this run of the node
+    std::string last_error = {};
+    std::int64_t next_try_ms = 0;  ///< steady; 0: it is on its way
+  };
+
+  void enter(entry e) {
+    const std::lock_guard lock(mutex_);
+    const auto ref = e.ref;
+    entries_.try_emplace(ref, std::move(e));
+  }
+  void failed(const storage::outbox_ref& ref, const std::string& error) {
+    const std::lock_guard lock(mutex_);
+    const auto at = entries_.find(ref);
+    if (at == entries_.end()) return;
+    ++at->second.tries;
+    at->second.last_error = error;
+  }
+  /// From its first wait on it counts as stuck, also while it is tried.
+  void waits_until(const storage::outbox_ref& ref, std::int64_t next_try_ms) {
+    const std::lock_guard lock(mutex_);
+    const auto at = entries_.find(ref);
+    if (at == entries_.end()) return;
+    at->second.next_try_ms = next_try_ms;
+    stuck_.insert(ref);
+    stuck_count_ = stuck_.size();
+  }
+  void leave(const storage::outbox_ref& ref) {
+    const std::lock_guard lock(mutex_);
+    entries_.erase(ref);
+    if (stuck_.erase(ref) > 0) stuck_count_ = stuck_.size();
+  }
+
+  std::size_t stuck() const noexcept { return stuck_count_.load(); }
+  std::optional<entry> find(const storage::outbox_ref& ref) const {
+    const std::lock_guard lock(mutex_);
+    const auto at = entries_.find(ref);
+    return at == entries_.end() ? std::nullopt : std::optional(at->second);
+  }
+  /// Those whose last try failed, oldest first.
+  std::vector<entry> failing(std::size_t limit) const {
+    const std::lock_guard lock(mutex_);
+    std::vector<entry> all;
+    for (const auto& [ref, e] : entries_)
+      if (e.tries > 0) all.push_back(e);
+    std::sort(all.begin(), all.end(), [](const entry& a, const entry& b) { return a.ref.id < b.ref.id; });
+    if (all.size() > limit) all.resize(limit);
+    return all;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<storage::outbox_ref, entry> entries_;
+  std::set<storage::outbox_ref> stuck_;
+  std::atomic<std::size_t> stuck_count_{0};
+};
+
+// Why durable messages and notifications were not consumed when they were tried last: for operators who ask what waits; nothing else
+// depends on it. Undos are in pending_undos.
+class failed_tries {
+ public:
+  struct entry {
+    std::uint32_t tries = 0;
+    std::string last_error;
+    std::int64_t next_try_ms = 0;  ///< steady; 0: soon, or it is being tried
+  };
+
+  void add(const storage::outbox_ref& ref, const std::string& error, std::int64_t next_try_ms = 0) {
+    const std::lock_guard lock(mutex_);
+    auto& e = entries_[ref];
+    e = {e.tries + 1, error, next_try_ms};
+    any_ = true;
+  }
+  /// It was consumed, or begins anew. At the price of a load where nothing fails.
+  void forget(const storage::outbox_ref& ref) {
+    if (!any_) return;
+    const std::lock_guard lock(mutex_);
+    entries_.erase(ref);
+    any_ = !entries_.empty();
+  }
+  std::optional<entry> find(const storage::outbox_ref& ref) const {
+    const std::lock_guard lock(mutex_);
+    const auto at = entries_.find(ref);
+    return at == entries_.end() ? std::nullopt : std::optional(at->second);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<storage::outbox_ref, entry> entries_;
+  std::atomic<bool> any_{false};
+};
+
+/// Called by every actor and by the node. A delivery ends in exactly one way: refused, replied to or acknowledged. No answer leaves the
+/// node before the records that it depends on are durable: a request's answer waits here for them, a reply takes their place in the log
+/// along.
 class message_dispatcher {
  public:
   explicit message_dispatcher(services& shared);
@@ -29,7 +341,7 @@ class message_dispatcher {
   void deliver_by_bulkhead(delivery_ptr d);
   /// As deliver(), past all faults.
   void hand_over(delivery_ptr d);
-  /// A durable message whose record was appended: to whoever handles it.
+  /// A durable message whose record was appended: to the actor that handles it.
   void dispatch(const storage::stored_message& m);
   /// Takes back a step that will not be confirmed.
   void undo(const storage::outbox_ref& ref, const storage::hold& step);

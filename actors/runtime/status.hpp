@@ -8,20 +8,30 @@
 #include <numeric>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/circuit_breaker.hpp"
 #include "behaviors/core/record.hpp"
 #include "storage/tables/used_numbers.hpp"
 
 namespace crema::actors {
 
+enum class circuit_state : std::uint8_t { closed, open, half_open };
+constexpr std::string_view name_of(circuit_state s) noexcept {
+  constexpr std::string_view names[] = {"CLOSED", "OPEN", "HALF_OPEN"};
+  return names[static_cast<std::size_t>(s)];
+}
+
+struct circuit_counts {
+  std::uint32_t calls = 0, failed = 0, slow = 0;
+};
+
 /// Why a circuit opened.
 struct circuit_opening {
   timestamp at;
-  circuit_breaker::counts window;  ///< as it was then
-  std::string last_error;          ///< of the calls that failed; empty: they were only slow
+  circuit_counts window;   ///< as it was then
+  std::string last_error;  ///< of the calls that failed; empty: they were only slow
 };
 
 /// A value that any thread may read or replace.

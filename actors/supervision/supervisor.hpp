@@ -1,20 +1,37 @@
-// What the supervisors of the tree have in common: they start their children in order, restart one that failed after a back-off, end them
-// in reverse order, show them on the board, and let a failure go up when there were too many. In OTP's words: one_for_one, with permanent
-// children.
-//
-// A supervisor says what its children are and how one is started. Owns no business data: losing it loses nothing.
+// The supervision tree: a root, and one supervisor for each context. They own no business data: losing one loses nothing.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/restart_policy.hpp"
 #include "actors/runtime/services.hpp"
+#include "behaviors/core/notification_sink.hpp"
 
 namespace crema::actors {
 
+/// `give_up` is told why the node cannot go on.
+caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::shared_ptr<notification_sink> sink,
+                                 std::function<void(const std::string&)> give_up);
+
+/// Start or stop; `done` is called when the context takes messages, or when nothing of it runs any more.
+struct switch_request {
+  bool running = false;
+  std::function<void()> done;
+};
+
+/// To the root: start or stop one context.
+struct context_switch {
+  std::uint16_t context = 0;
+  switch_request request;
+};
+
+/// What all supervisors do: they start their children in order, restart one that failed after a back-off, end them in reverse order, show
+/// them on the board, and let a failure go up when there were too many. In OTP's words: one_for_one, with permanent children.
 class supervisor : public base_actor {
  public:
   /// `path`: of its children on the board: "" of the root, "payment/" of a context.

@@ -11,7 +11,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "actors/messaging/log_sink.hpp"
+#include "actors/messaging/notifier.hpp"
 #include "app/cli/cli.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql/postgresql_copy.hpp"

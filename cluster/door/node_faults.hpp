@@ -1,5 +1,5 @@
 // Faults between the nodes of a cluster, injected on purpose: a link that loses, delays or carries nothing, a node that pauses, a leader
-// that steps down. docs/faults.md. Those within a node are the actors' (actors/runtime/fault_board.hpp).
+// that steps down. docs/faults.md. Those within a node are the actors' (actors/runtime/faults.hpp).
 //
 // The node that is asked tells all others, and each does its own part. As a fault may cut a node off from the operator, every one ends
 // by itself. Thread-safe.

@@ -1,5 +1,4 @@
 // A node counts its books from committed events: a saga leaves them pending for a while, a stopped context breaks them, a restart goes on.
-#include "actors/background/bookkeeper.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "actors/runtime/circuit_breaker.hpp"
+#include "actors/messaging/bulkhead.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -3,7 +3,6 @@
 
 #include <catch2/catch.hpp>
 
-#include "actors/runtime/record_ages.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/support/virtual_node.hpp"

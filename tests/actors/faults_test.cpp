@@ -1,5 +1,5 @@
 // What a fault may say, and what the board makes of it.
-#include "actors/runtime/fault_board.hpp"
+#include "actors/runtime/faults.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
