@@ -1,7 +1,6 @@
 #include "base/telemetry/history.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <limits>
 
 namespace crema::telemetry {

@@ -96,14 +96,7 @@ void append_escaped(std::string& out, std::string_view s) {
   }
 }
 
-void append_quoted(std::string& out, std::string_view s) {
-  out += '"';
-  append_escaped(out, s);
-  out += '"';
-}
-
-template <class Fields>
-std::string json_members(std::string_view message, const Fields& fields) {
+std::string json_members(std::string_view message, const auto& fields) {
   std::string out;
   text_appender line(out);
   const auto member = [&](std::string_view name, std::string_view value) {
@@ -126,20 +119,23 @@ bool plain(std::string_view s) {
   return !s.empty();
 }
 
-template <class Fields>
-std::string text_line(std::string_view message, const Fields& fields) {
+std::string text_line(std::string_view message, const auto& fields) {
   std::string out;
   append_escaped(out, message);
   for (const auto& [name, value] : fields) {
-    out += ' ';
-    out += name;
-    out += '=';
-    if (plain(value))
+    out.append(" ").append(name).append("=");
+    if (plain(value)) {
       out += value;
-    else
-      append_quoted(out, value);
+    } else {
+      append_escaped(out += '"', value);
+      out += '"';
+    }
   }
   return out;
+}
+
+std::string line_of(bool json, std::string_view message, const auto& fields) {
+  return json ? json_members(message, fields) : text_line(message, fields);
 }
 
 spdlog::details::log_msg message_of(level l, std::string_view line) {
@@ -148,9 +144,8 @@ spdlog::details::log_msg message_of(level l, std::string_view line) {
 
 void write(const logging& on, const spdlog::sink_ptr& to, level l, std::string_view line) { on.queue->add(to, message_of(l, line)); }
 
-template <class Fields>
-void write_everywhere(const logging& on, level l, std::string_view message, const Fields& fields) {
-  write(on, on.console, l, on.console_json ? json_members(message, fields) : text_line(message, fields));
+void write_everywhere(const logging& on, level l, std::string_view message, const auto& fields) {
+  write(on, on.console, l, line_of(on.console_json, message, fields));
   if (on.file) write(on, on.file->sink(), l, json_members(message, fields));
 }
 
@@ -170,11 +165,6 @@ class gathering_stderr_sink final : public spdlog::sinks::base_sink<std::mutex> 
 
   std::string lines_;
 };
-
-spdlog::sink_ptr console_sink() {
-  if (::isatty(STDERR_FILENO) == 0) return std::make_shared<gathering_stderr_sink>();
-  return std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
-}
 
 // The payload is the inside of a JSON object: see json_members. Under load, many lines have the same time and level before it.
 class json_formatter final : public spdlog::formatter {
@@ -197,17 +187,16 @@ class json_formatter final : public spdlog::formatter {
   spdlog::memory_buf_t head_;
 };
 
-spdlog::sink_ptr with_pattern(spdlog::sink_ptr sink, bool json) {
+void set_format(spdlog::sinks::sink& sink, bool json) {
   if (json)
-    sink->set_formatter(std::make_unique<json_formatter>());
+    sink.set_formatter(std::make_unique<json_formatter>());
   else
-    sink->set_formatter(std::make_unique<spdlog::pattern_formatter>(text_pattern, spdlog::pattern_time_type::utc));
-  return sink;
+    sink.set_formatter(std::make_unique<spdlog::pattern_formatter>(text_pattern, spdlog::pattern_time_type::utc));
 }
 
 std::unique_ptr<log_file> make_file(const log_settings& settings, const char* name) {
   auto file = std::make_unique<log_file>(settings.directory / name, settings.file_bytes_max, settings.files_max);
-  (void)with_pattern(file->sink(), true);
+  set_format(*file->sink(), true);
   return file;
 }
 
@@ -232,16 +221,6 @@ void write_back(const logging& on) {
     (void)::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
-std::string_view name_of(level l) {
-  constexpr std::array<std::string_view, 4> names{"debug", "info", "warning", "error"};
-  return names[static_cast<std::size_t>(l)];
-}
-
-void write_unstarted(level l, const std::string& line) {
-  if (l < level::warn) return;
-  std::fprintf(stderr, "%s %s\n", name_of(l).data(), line.c_str());
-}
-
 }  // namespace
 
 void start_logging(const log_settings& settings) {
@@ -249,9 +228,13 @@ void start_logging(const log_settings& settings) {
   const std::lock_guard lock(start_lock);
   auto on = std::make_unique<logging>();
   try {
-    on->console_json =
-        settings.format == log_settings::style::json || (settings.format == log_settings::style::automatic && ::isatty(STDERR_FILENO) == 0);
-    on->console = with_pattern(console_sink(), on->console_json);
+    const bool terminal = ::isatty(STDERR_FILENO) != 0;
+    on->console_json = settings.format == log_settings::style::json || (settings.format == log_settings::style::automatic && !terminal);
+    if (terminal)
+      on->console = std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
+    else
+      on->console = std::make_shared<gathering_stderr_sink>();
+    set_format(*on->console, on->console_json);
     open_files(*on, settings);
   } catch (const std::exception& e) {  // spdlog_ex, filesystem_error
     throw std::runtime_error(std::string("The log files cannot be opened: ") + e.what());
@@ -268,16 +251,14 @@ void stop_logging() {
   if (on == nullptr) return;
   threshold.store(level::warn);
   if (const auto dropped = on->queue->dropped(); dropped > 0)
-    write_everywhere(*on, level::warn, "Log lines were dropped: the log's queue was full",
-                     std::vector<std::pair<std::string_view, std::string>>{{"lines", std::to_string(dropped)}});
+    write_everywhere(*on, level::warn, "Log lines were dropped: the log's queue was full", log_fields{{"lines", std::to_string(dropped)}});
   on->queue->stop();
 }
 
 void reopen_log_files() {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->file) return;
-  const auto line = on->console_json ? json_members("the log files are opened anew", log_fields{})
-                                     : text_line("the log files are opened anew", log_fields{});
+  const auto line = line_of(on->console_json, "the log files are opened anew", log_fields{});
   // On the writing thread, behind what came before.
   on->queue->add_lasting(on->console, nullptr, message_of(level::info, line), [on](bool) {
     for (auto* file : {on->file.get(), on->access_file.get()})
@@ -297,8 +278,8 @@ void log(level l, std::string_view message, log_fields fields) {
   if (!log_enabled(l)) return;
   if (const auto* on = active.load(std::memory_order_acquire))
     write_everywhere(*on, l, message, fields);
-  else
-    write_unstarted(l, text_line(message, fields));
+  else if (l >= level::warn)
+    std::fprintf(stderr, "%s %s\n", l == level::warn ? "warning" : "error", text_line(message, fields).c_str());
 }
 
 void log_access(const access_line& line) {
@@ -307,7 +288,7 @@ void log_access(const access_line& line) {
   const auto status = std::to_string(line.status), bytes = std::to_string(line.bytes), micros = std::to_string(line.micros);
   const viewed_field fields[] = {{"remote", line.remote}, {"method", line.method}, {"target", line.target},   {"status", status},
                                  {"bytes", bytes},        {"micros", micros},      {"traceId", line.trace_id}};
-  write(*on, on->access, level::info, on->access_json ? json_members("request", fields) : text_line("request", fields));
+  write(*on, on->access, level::info, line_of(on->access_json, "request", fields));
 }
 
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done) {
@@ -317,7 +298,7 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
   text_appender(message).append("To. ").append(to).append(" ").append(text).flush();
   const viewed_field fields[] = {{"notificationId", id}};
   // Written whatever the threshold is: this line is the delivery, not a remark about it.
-  const auto for_console = on->console_json ? json_members(message, fields) : text_line(message, fields);
+  const auto for_console = line_of(on->console_json, message, fields);
   if (!on->file) return on->queue->add_lasting(on->console, nullptr, message_of(level::info, for_console), std::move(done));
   write(*on, on->console, level::info, for_console);
   on->queue->add_lasting(on->file->sink(), on->file.get(),

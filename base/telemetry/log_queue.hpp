@@ -34,7 +34,7 @@ class log_file {
   const spdlog::sink_ptr& sink() const noexcept { return sink_; }
   /// Before a line that must last is written: from here on a rotation syncs what it closes.
   void begin() noexcept { open_->owes = true; }
-  /// Goes on in a new file of the same name: somebody has moved the present one away. False: it cannot be opened, and lines are lost.
+  /// Goes on in a new file of the same name: a tool has moved the present one away. False: it cannot be opened, and lines are lost.
   bool reopen() noexcept;
   /// False: some of it may not be on disk, and is not tried again. The next line begins on a line of its own.
   bool sync() noexcept;
@@ -59,8 +59,6 @@ class log_queue {
   log_queue(
       std::size_t lines_max, std::chrono::milliseconds gather, std::function<void()> write_back = [] {});
   ~log_queue() { stop(); }
-  log_queue(const log_queue&) = delete;
-  log_queue& operator=(const log_queue&) = delete;
 
   /// From warn upwards, it and all lines before it are written at once. The sink outlives the queue.
   void add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& line);

@@ -75,7 +75,6 @@ struct metrics::impl {
 
 metrics::metrics() : impl_(std::make_shared<impl>()) {}
 metrics::metrics(const metrics& whole, labels always) : impl_(whole.impl_), always_(std::move(always)) {}
-metrics::~metrics() = default;
 
 counter metrics::make_counter(const std::string& name, const std::string& help, const labels& l) {
   const std::lock_guard lock(impl_->families_lock);

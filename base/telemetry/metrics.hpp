@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <memory>
 #include <string>
 #include <utility>
@@ -63,7 +62,6 @@ class metrics {
   metrics();
   /// Of the same readings: what it makes carries `always` besides its own labels. For each of several nodes in one process.
   metrics(const metrics& whole, labels always);
-  ~metrics();
   metrics(const metrics&) = delete;
   metrics& operator=(const metrics&) = delete;
 

@@ -4,12 +4,6 @@
 
 namespace crema::telemetry {
 
-namespace {
-
-bool ended_later(const span& a, const span& b) { return a.start_us + a.duration_us > b.start_us + b.duration_us; }
-
-}  // namespace
-
 trace_ring::trace_ring(const trace_settings& s) : settings_(s), shard_spans_max_((s.spans_max + shards - 1) / shards) {}
 
 void trace_ring::record(span s) {
@@ -26,19 +20,15 @@ void trace_ring::record(span s) {
   }
 }
 
-// Newest first. Its lock is held.
-void trace_ring::add_newest(const shard& from, std::size_t limit, std::vector<span>& to) {
-  const auto size = from.spans.size();
-  for (std::size_t i = 0; i < std::min(limit, size); ++i) to.push_back(from.spans[(from.next + size - 1 - i) % size]);
-}
-
 std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_id) const {
   std::vector<span> found;
   for (const auto& s : shards_) {
     const std::lock_guard lock(s.mutex);
-    add_newest(s, trace_id.empty() ? limit : s.spans.size(), found);
+    const auto size = s.spans.size(), newest = trace_id.empty() ? std::min(limit, size) : size;
+    for (std::size_t i = 0; i < newest; ++i) found.push_back(s.spans[(s.next + size - 1 - i) % size]);
   }
   if (!trace_id.empty()) std::erase_if(found, [&](const span& s) { return trace_id_text(s.context) != trace_id; });
+  const auto ended_later = [](const span& a, const span& b) { return a.start_us + a.duration_us > b.start_us + b.duration_us; };
   std::stable_sort(found.begin(), found.end(), ended_later);
   if (found.size() > limit) found.resize(limit);
   if (!trace_id.empty()) std::reverse(found.begin(), found.end());

@@ -71,7 +71,6 @@ class trace_ring {
     std::uint64_t fresh = 0;  ///< not taken yet; more than it holds: lost
   };
   static std::size_t shard_of(const trace_context& t) noexcept { return t.trace_id[15] % shards; }
-  static void add_newest(const shard& from, std::size_t limit, std::vector<span>& to);
 
   const trace_settings settings_;
   const std::size_t shard_spans_max_;

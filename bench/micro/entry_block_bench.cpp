@@ -4,7 +4,7 @@
 #include <limits>
 #include <string>
 
-#include "storage/packed/entry_block.hpp"
+#include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace {

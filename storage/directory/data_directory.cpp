@@ -26,8 +26,6 @@ constexpr std::string_view word_holds = "holds", word_state = "state", word_syst
 constexpr std::string_view word_one = "one", word_several = "several";
 constexpr std::array<std::string_view, 3> state_words{"being-made", "being-restored", "whole"};  // in the order of directory_state
 
-fs::path contents_file(const fs::path& directory) { return directory / "contents"; }
-
 bool take_line(directory_contents& into, std::string_view name, std::string_view value) {
   const auto state = std::find(state_words.begin(), state_words.end(), value);
   if (name == word_holds && (value == word_one || value == word_several))
@@ -100,7 +98,7 @@ std::vector<fs::path> shard_directories(const fs::path& directory) {
 }
 
 std::optional<directory_contents> read_contents(const fs::path& directory) {
-  const auto path = contents_file(directory);
+  const auto path = directory / contents_file_name;
   std::ifstream in(path);
   if (!in) {
     if (errno == ENOENT || errno == ENOTDIR) return std::nullopt;
@@ -123,7 +121,7 @@ void write_contents(const fs::path& directory, const directory_contents& c) {
   text << word_holds << ' ' << (c.several ? word_several : word_one) << '\n'
        << word_state << ' ' << state_words[static_cast<std::size_t>(c.state)] << '\n';
   for (const auto& s : c.systems) text << word_system << ' ' << s << '\n';
-  replace_file(contents_file(directory), text.str());
+  replace_file(directory / contents_file_name, text.str());
 }
 
 void require_one_system(const fs::path& directory) {

@@ -19,6 +19,7 @@ namespace crema::storage {
 
 inline constexpr const char* data_file_name = "data.mdb";
 inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< of a backup, until it is whole
+inline constexpr const char* contents_file_name = "contents";
 inline constexpr const char* log_directory_name = "log";
 inline constexpr const char* no_replica_file_name = "no-replica";  ///< in a shard's directory: its data are on other nodes
 

@@ -1,4 +1,4 @@
-// What is to become of a commit on purpose: said to a store that can be made to fail (storage/faulty), by whoever injects faults.
+// What is to become of a commit on purpose: said to a store that can be made to fail (storage/faulty), by the fault injection.
 #pragma once
 
 #include <chrono>

@@ -86,14 +86,9 @@ fault_plan::fault_plan(std::uint64_t seed, sleeper sleep) : random_(seed), sleep
   if (!sleep_) sleep_ = [](std::chrono::milliseconds d) { std::this_thread::sleep_for(d); };
 }
 
-void fault_plan::fail_nth(write_operation op, std::uint64_t nth, storage_errc code, failed_commit after) {
+void fault_plan::fail_nth(std::optional<write_operation> op, std::uint64_t nth, storage_errc code, failed_commit after) {
   const std::lock_guard guard(mutex_);
   faults_.push_back({op, nth, code, after});
-}
-
-void fault_plan::fail_nth(std::uint64_t nth, storage_errc code, failed_commit after) {
-  const std::lock_guard guard(mutex_);
-  faults_.push_back({std::nullopt, nth, code, after});
 }
 
 void fault_plan::fail_all(storage_errc code) {
@@ -106,9 +101,6 @@ void fault_plan::delay_commits(std::chrono::milliseconds shortest, std::chrono::
   shortest_ = shortest;
   longest_ = std::max(shortest, longest);
 }
-
-void fault_plan::leave_room(bool yes) { room_ = yes; }
-bool fault_plan::leaves_room() const noexcept { return room_; }
 
 void fault_plan::advise(commit_adviser ask) {
   const std::lock_guard guard(mutex_);
@@ -142,18 +134,19 @@ fault_plan::verdict fault_plan::next(write_operation op) {
   std::unique_lock guard(mutex_);
   ++counts_[static_cast<std::size_t>(op)];
   auto v = strike(op);
-  auto delay = delay_of(op);
-  if (op == write_operation::commit && ask_) delay += follow(ask_(), v);
-  guard.unlock();  // a slow commit must not hold up who changes the plan
+  if (op != write_operation::commit) return v;
+  std::chrono::milliseconds delay{0};
+  if (longest_.count() != 0) delay = std::chrono::milliseconds(std::uniform_int_distribution(shortest_.count(), longest_.count())(random_));
+  if (ask_) {
+    const auto advice = ask_();
+    if (advice.failure) v = {advice.failure, false};
+    if (advice.torn) v = {storage_errc::io, die_ || random_() % 2 == 0};
+    if (advice.torn && die_) die_();
+    delay += advice.delay;
+  }
+  guard.unlock();  // a slow commit must not hold up a change of the plan
   if (delay.count() > 0) sleep_(delay);
   return v;
-}
-
-std::chrono::milliseconds fault_plan::follow(const commit_fault& a, verdict& v) {
-  if (a.failure) v = {a.failure, false};
-  if (a.torn) v = {storage_errc::io, die_ ? true : random_() % 2 == 0};
-  if (a.torn && die_) die_();
-  return a.delay;
 }
 
 fault_plan::verdict fault_plan::strike(write_operation op) {
@@ -165,12 +158,6 @@ fault_plan::verdict fault_plan::strike(write_operation op) {
     v.kept = may_be_kept && (f.after == failed_commit::kept || (f.after == failed_commit::by_seed && random_() % 2 == 0));
   }
   return v;
-}
-
-std::chrono::milliseconds fault_plan::delay_of(write_operation op) {
-  if (op != write_operation::commit || longest_.count() == 0) return std::chrono::milliseconds(0);
-  return std::chrono::milliseconds(
-      std::uniform_int_distribution<std::chrono::milliseconds::rep>(shortest_.count(), longest_.count())(random_));
 }
 
 std::unique_ptr<store> make_faulty_store(std::shared_ptr<store> inner, std::shared_ptr<fault_plan> plan) {

@@ -35,16 +35,16 @@ class fault_plan {
   explicit fault_plan(std::uint64_t seed = 1, sleeper sleep = {});
 
   /// The nth operation of this kind from now on fails, once; 1 is the next one.
-  void fail_nth(write_operation op, std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost);
+  void fail_nth(std::optional<write_operation> op, std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost);
   /// The same, counted over all kinds: with nth = 1 … operations() of a good run, every place is tried.
-  void fail_nth(std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost);
+  void fail_nth(std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost) { fail_nth({}, nth, code, after); }
   /// Every operation fails until clear(): a full disk, a disk that is gone, a process that is as good as dead.
   void fail_all(storage_errc code);
   /// Each commit takes this much longer, evenly spread.
   void delay_commits(std::chrono::milliseconds shortest, std::chrono::milliseconds longest);
   /// No: the disk has room for what is under way only (store::short_of).
-  void leave_room(bool yes);
-  bool leaves_room() const noexcept;
+  void leave_room(bool yes) { room_ = yes; }
+  bool leaves_room() const noexcept { return room_; }
   /// Asked at each commit, on the writer's thread; what it says comes on top of the plan's own faults. {} ends it.
   void advise(commit_adviser ask);
   /// Called as a torn commit begins, and returns: soon after, the process is dead. Without it, a torn commit fails with `io` and is
@@ -56,12 +56,11 @@ class fault_plan {
   std::uint64_t operations() const;
   std::uint64_t operations(write_operation op) const;
 
-  // ---- what the store asks
   struct verdict {
     std::optional<storage_errc> failure;
     bool kept = false;
   };
-  /// Counts the operation, lets its delay pass and says what becomes of it.
+  /// For the store: counts the operation, lets its delay pass and says what becomes of it.
   verdict next(write_operation op);
 
  private:
@@ -73,8 +72,6 @@ class fault_plan {
   };
 
   verdict strike(write_operation op);
-  std::chrono::milliseconds delay_of(write_operation op);
-  std::chrono::milliseconds follow(const commit_fault& a, verdict& v);
 
   mutable std::mutex mutex_;
   std::mt19937_64 random_;

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #include <algorithm>
 #include <array>
@@ -21,6 +22,7 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 
@@ -41,6 +43,20 @@ const char* advice(storage_errc code) {
     case storage_errc::unsupported: return "stay within the store's limits, or raise them";
   }
   return "";
+}
+
+using check_of_value = std::array<char, check_bytes>;
+
+check_of_value check_of(table t, std::string_view key, std::string_view value) noexcept {
+  const auto place = XXH3_64bits_withSeed(key.data(), key.size(), static_cast<XXH64_hash_t>(t));
+  const auto hash = XXH3_64bits(value.data(), value.size()) ^ (place * 0x9E3779B97F4A7C15ULL);
+  check_of_value bytes;
+  for (std::size_t i = 0; i < check_bytes; ++i) bytes[i] = static_cast<char>(hash >> (8 * i));
+  return bytes;
+}
+
+[[noreturn]] void refuse_value(table t, std::string_view key, const char* why) {
+  throw storage_error(storage_errc::corrupt, say_damaged(t, describe_entry(t, key), why));
 }
 
 // In LMDB's own table of tables, so that it is part of the file whatever the tables hold. A name with a zero byte is not taken for a
@@ -110,7 +126,7 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   check(rc, "copy the store");
 }
 
-// The copy has what its source says of who has it open, which is not true of it.
+// The copy has the opening mark of its source, which is not true of it.
 void mark_as_closed(const fs::path& file, std::uint64_t bytes) {
   const auto env = create_env("open the copy");
   constexpr std::uint64_t room_for_the_mark = 1ULL << 20U;
@@ -177,6 +193,26 @@ std::uint64_t disk_bytes_free(int file) {
   struct statvfs found {};
   if (fstatvfs(file, &found) != 0) check(errno, "read the free space of the disk");
   return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
+}
+
+std::string say_damaged(table t, const std::string& what, const std::string& why) {
+  const bool is_truth = t == table::journal || t == table::schemas;
+  return what + " is damaged (" + why + "); run 'crema verify', then 'crema restore' from " +
+         (is_truth ? "a backup" : "this directory, which makes it anew from the journal");
+}
+
+void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
+  const auto check = check_of(t, key, value);
+  out.reserve(value.size() + check_bytes);
+  out.assign(value).append(check.data(), check.size());
+}
+
+std::string_view checked_value(table t, std::string_view key, std::string_view stored) {
+  if (stored.size() < check_bytes) refuse_value(t, key, "it is too short");
+  const auto value = stored.substr(0, stored.size() - check_bytes);
+  const auto check = check_of(t, key, value);
+  if (stored.substr(value.size()) != std::string_view(check.data(), check.size())) refuse_value(t, key, "it does not match its checksum");
+  return value;
 }
 
 file_identity identity_of(int file) {

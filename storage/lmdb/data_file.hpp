@@ -1,5 +1,5 @@
-// What crema does for LMDB's data file, and LMDB does not: it says whether it was closed, it can be read where it is too short, its disk
-// space is reserved ahead, and its copy can be stopped. Private to storage/lmdb.
+// What crema does for LMDB's data file, and LMDB does not: each value has a checksum, the file says whether it was closed, it can be read
+// where it is too short, its disk space is reserved ahead, and its copy can be stopped. Private to storage/lmdb.
 #pragma once
 
 #include <lmdb.h>
@@ -13,6 +13,7 @@
 #include <optional>
 #include <span>
 #include <stop_token>
+#include <string>
 #include <string_view>
 
 #include "base/process/freed.hpp"
@@ -40,6 +41,17 @@ std::uint64_t whole_pages(std::uint64_t bytes);
 /// Of an open file, and what its disk has left for us. Both throw storage_error (io).
 std::uint64_t length_of(int file);
 std::uint64_t disk_bytes_free(int file);
+
+/// What stands behind every value on disk: four bytes of a hash of its table, its key and itself.
+/// A bit that a disk, memory or a copy flipped is noticed when the value is read, and so is a value that stands under another key.
+/// FROZEN: docs/formats/tables.md.
+inline constexpr std::size_t check_bytes = 4;
+/// Sets `out` to the value with its check behind it.
+void append_check(table t, std::string_view key, std::string_view value, std::string& out);
+/// The value without its check. Throws storage_error (corrupt), which names table and key, where the two do not match.
+std::string_view checked_value(table t, std::string_view key, std::string_view stored);
+/// The sentence for the operator: what is damaged, why that is known, and what to do.
+std::string say_damaged(table t, const std::string& what, const std::string& why);
 
 /// A file as its file system knows it: it stays the same when the file is renamed or the machine starts again, and no copy has it.
 struct file_identity {

@@ -96,8 +96,6 @@ const fs::path& prepared(const fs::path& directory, const lmdb_options& options)
   return directory;
 }
 
-std::uint64_t pages_of(const MDB_stat& s) { return s.ms_branch_pages + s.ms_leaf_pages + s.ms_overflow_pages; }
-
 // How many pages with this number or a higher one are in LMDB's list of pages that nothing uses.
 std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
   constexpr MDB_dbi free_table = 0;  // LMDB's own, as its tools open it
@@ -119,7 +117,7 @@ std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
 }
 
 // LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
-// platforms we build for allow; without them it ends the process, as before.
+// platforms we build for allow; without them it ends the process.
 void assertion_failed(MDB_env*, const char* text) {
   throw storage_error(storage_errc::corrupt,
                       std::string("The data file is damaged (") + text + "); restore a backup, or fetch the data from a replica.");
@@ -161,9 +159,8 @@ void environment::open_env() {
   page_bytes_ = stat.ms_psize;
   if (!options_.read_only) widen_map();
   check(mdb_env_info(env_.get(), &info), "read the store's size");
-  const preallocation::limits none{0, 0, 0};
-  ahead_.emplace(file_,
-                 options_.read_only ? none : preallocation::limits{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize});
+  const preallocation::limits to_write{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize};
+  ahead_.emplace(file_, options_.read_only ? preallocation::limits{} : to_write);
   if (length_of(file_) < used_bytes()) zeros_.emplace(file_, used_bytes());
   int dead = 0;
   check(mdb_reader_check(env_.get(), &dead), "clear stale readers");
@@ -220,9 +217,9 @@ void environment::open_tables(MDB_txn* reader) {
     MDB_stat stat{};
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
     if (rc != 0 && note_of(reader, "deferred"))  // until format 7 it was in the place of `applied`
-      throw storage_error(storage_errc::format, "The data in " + directory_.string() +
-                                                    " has format 7 or an older one; use the crema that wrote it, or begin anew in another "
-                                                    "--data directory.");
+      refuse_format("The data in " + directory_.string() +
+                    " has format 7 or an older one; use the crema that wrote it, or begin anew in another "
+                    "--data directory.");
     if (rc != 0) refuse_torn("its table '" + name + "' is not there");
     check(mdb_stat(reader, tables_[i], &stat), "open the tables");
     entries += stat.ms_entries;
@@ -404,7 +401,7 @@ store_usage environment::usage() {
   int rc = 0;
   for (std::size_t i = 0; i < table_count && rc == 0; ++i) {
     rc = mdb_stat(reader, tables_[i], &stat);
-    pages += pages_of(stat);
+    pages += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
   }
   give_back_reader(reader);
   check(rc, "read the store's size");

@@ -1,13 +1,11 @@
 // The storage port on LMDB's transactions and cursors. What is open and guarded: environment.
 #include "storage/lmdb/lmdb_store.hpp"
 
-#include <algorithm>
 #include <array>
 #include <stdexcept>
 #include <utility>
 #include <vector>
 
-#include "storage/lmdb/checked_value.hpp"
 #include "storage/lmdb/data_file.hpp"
 #include "storage/lmdb/environment.hpp"
 #include "storage/lmdb/page_check.hpp"
@@ -73,21 +71,17 @@ class lmdb_cursor : public cursor {
   MDB_val key_{}, value_{};
 };
 
-// An entry whose key was damaged is found no more, as if it had never been. It stands where it stood, mostly: so what is missing is
-// believed only between two sound neighbours.
-void check_neighbours(lmdb_cursor& at, std::string_view key) {
-  if (at.seek(key)) (void)at.value();
-  if (at.prev()) (void)at.value();
-}
-
 std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, table t, std::string_view key) {
   if (!is_valid_key(key)) return std::nullopt;  // nothing can be stored there
   auto k = to_val(key);
   MDB_val v{};
   const int rc = mdb_get(txn, env.dbi(t), &k, &v);
   if (rc == MDB_NOTFOUND) {
+    // An entry whose key was damaged is found no more, as if it had never been. It stands where it stood, mostly: so what is missing is
+    // believed only between two sound neighbours.
     lmdb_cursor near(txn, env, t);
-    check_neighbours(near, key);
+    if (near.seek(key)) (void)near.value();
+    if (near.prev()) (void)near.value();
     return std::nullopt;
   }
   check(rc, "read");

@@ -14,7 +14,6 @@
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/lmdb/checked_value.hpp"
 #include "storage/lmdb/data_file.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -190,8 +189,7 @@ class checker {
   // ---- trees
 
   // on_entry(page, node): of each that is sound, in the order of the keys.
-  template <class OnEntry>
-  void walk_tree(walk& w, OnEntry on_entry) {
+  void walk_tree(walk& w, auto on_entry) {
     const auto& told = *w.told;
     if (told.root == no_page) {
       if (told.entries != 0) fault(w, 0, "is missing: the tree has no root");
@@ -209,8 +207,7 @@ class checker {
   }
 
   // All keys below lie from `from` on and before `to`.
-  template <class OnEntry>
-  void walk_page(walk& w, std::uint64_t page, std::size_t depth, const bound& from, const bound& to, OnEntry& on_entry) {
+  void walk_page(walk& w, std::uint64_t page, std::size_t depth, const bound& from, const bound& to, auto& on_entry) {
     const bool leaf = depth == w.told->depth;
     std::string bytes;
     if (!take_page(w, page, leaf ? leaf_page : branch_page, bytes)) return;
@@ -226,7 +223,8 @@ class checker {
       if (has_key && !fits(w, *n, last, leaf ? i == 0 : i == 1, to)) return fault(w, page, "has keys that are damaged or out of order");
       if (has_key) (last ? *last : last.emplace()).assign(n->key);
       if (leaf) {
-        take_entry(w, page, *n, on_entry);
+        ++w.found.entries;
+        if ((n->flags & big_data) == 0 || take_big(w, *n)) on_entry(page, *n);
       } else {
         const auto next = i + 1 < *count ? node_at(bytes, i + 1, false) : std::nullopt;
         if (i + 1 < *count && (!next || !is_key(w, next->key))) return fault(w, page, "has a damaged entry");
@@ -245,12 +243,6 @@ class checker {
     return !to || is_less(w.numbers, n.key, *to);
   }
 
-  template <class OnEntry>
-  void take_entry(walk& w, std::uint64_t page, const node& n, OnEntry& on_entry) {
-    ++w.found.entries;
-    if ((n.flags & big_data) != 0 && !take_big(w, n)) return;
-    on_entry(page, n);
-  }
   bool take_big(walk& w, const node& n) {
     const auto first = number_at<std::uint64_t>(n.data, 0);
     const auto needed = pages_for(n.data_size, meta_.page_bytes);
@@ -448,13 +440,6 @@ class table_scrub {
   scrubbed& found_;
 };
 
-// False: it was the last one.
-bool to_next_table(scrub_position& at) {
-  const auto next = static_cast<std::size_t>(at.where) + 1;
-  at = {static_cast<table>(next % table_count), {}};
-  return next < table_count;
-}
-
 }  // namespace
 
 page_report check_pages(const std::filesystem::path& data_file) { return checker(data_file).run(); }
@@ -506,7 +491,10 @@ scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::
     try {
       more = table_scrub(pages, from.where, found).next_leaf(from.key);
     } catch (const storage_error& e) { found.damaged.emplace_back(e.what()); }
-    if (!more) found.ended = !to_next_table(from);
+    if (more) continue;
+    const auto next = static_cast<std::size_t>(from.where) + 1;
+    from = {static_cast<table>(next % table_count), {}};
+    found.ended = next == table_count;
   }
   return found;
 }

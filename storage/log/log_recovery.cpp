@@ -160,13 +160,11 @@ class recovery {
            head.index <= has->second + 1;
   }
 
-  segment_head head_or_damage(const segment_file& file, const found_segment& found) const {
-    try {
-      return head_of(file, found.number);
-    } catch (const storage_error& e) {
-      if (e.code() != storage_errc::corrupt) throw;
-      damaged(found.path, {found.number, 0}, "whose head is damaged, or it is another file");
-    }
+  static segment_head head_or_damage(const segment_file& file, const found_segment& found) try {
+    return head_of(file, found.number);
+  } catch (const storage_error& e) {
+    if (e.code() != storage_errc::corrupt) throw;
+    damaged(found.path, {found.number, 0}, "whose head is damaged, or it is another file");
   }
 
   // The next entry of the log, where there is a whole one. The first of a segment was written once all before it were durable.
@@ -317,11 +315,9 @@ void copy_segment(const fs::path& from, const fs::path& to) {
 
 }  // namespace
 
-void visit_behind_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) {
-  try {
-    (void)recovery(directory, applied, visit, true).run();
-  } catch (const log_damaged&) {}  // beyond what is applied
-}
+void visit_behind_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
+  (void)recovery(directory, applied, visit, true).run();
+} catch (const log_damaged&) {}  // beyond what is applied
 
 recovered_log recover_log(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) {
   return recovery(directory, applied, visit, false).run();

@@ -57,8 +57,8 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes) {
   take(bytes.data() + magic.size(), written_by, head.log_id, head.number, check);
   if (check != XXH3_64bits(bytes.data(), segment_head_bytes - 8)) return std::nullopt;
   if (written_by != version)
-    throw storage_error(storage_errc::format, "The log is of version " + std::to_string(written_by) + ", this program reads version " +
-                                                  std::to_string(version) + ": run the crema that wrote it.");
+    refuse_format("The log is of version " + std::to_string(written_by) + ", this program reads version " + std::to_string(version) +
+                  ": run the crema that wrote it.");
   return head;
 }
 
@@ -117,22 +117,14 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
   std::vector<iovec> parts;
   for (const auto& p : pieces)
     if (!p.empty()) parts.push_back({const_cast<char*>(p.data()), p.size()});  // the system only reads them
-  auto* left = parts.data();
-  auto count = parts.size();
-  while (count > 0) {
-    const auto n = pwritev(file_.get(), left, static_cast<int>(count), static_cast<off_t>(from));
+  for (auto left = parts.begin(); left != parts.end();) {
+    const auto n = pwritev(file_.get(), &*left, static_cast<int>(parts.end() - left), static_cast<off_t>(from));
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) refuse("write", errno);
-    from += static_cast<std::uint64_t>(n);
-    for (auto done = static_cast<std::size_t>(n); done > 0;) {
-      const auto taken = std::min(done, left->iov_len);
-      left->iov_base = static_cast<char*>(left->iov_base) + taken;
-      left->iov_len -= taken;
-      done -= taken;
-      if (left->iov_len > 0) break;
-      ++left;
-      --count;
-    }
+    auto done = static_cast<std::size_t>(n);
+    from += done;
+    for (; left != parts.end() && done >= left->iov_len; ++left) done -= left->iov_len;
+    if (done > 0) *left = {static_cast<char*>(left->iov_base) + done, left->iov_len - done};
   }
 }
 

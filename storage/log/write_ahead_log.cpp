@@ -9,6 +9,7 @@
 #include <deque>
 #include <exception>
 #include <mutex>
+#include <new>
 #include <numeric>
 #include <thread>
 #include <utility>
@@ -202,8 +203,8 @@ class segment_supply {
   std::uint64_t next_;          // of the one that is made next
   std::deque<fs::path> spent_;  // oldest first
   bool keeps_spent_ = false;    // one could not be let go of: from now on they stay until the log is opened again
-  bool working_ = false;        // somebody makes or removes a file; the rest of this is not locked meanwhile
-  bool try_again_ = true;       // no try has failed since somebody looked for room
+  bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
+  bool try_again_ = true;       // no try has failed since the last look for room
   bool stopping_ = false;
   std::thread thread_;
 };
@@ -329,14 +330,9 @@ class segmented_log final : public write_ahead_log {
           storage_errc::io,
           "An earlier write to the log failed, so what is on disk is not known; restart crema: it recovers from what is there.");
   }
-  template <class Work>
-  void or_break(Work work) {
-    try {
-      work();
-    } catch (...) {
-      broken_ = true;
-      throw;
-    }
+  void or_break(auto work) try { work(); } catch (...) {
+    broken_ = true;
+    throw;
   }
 
   bool has_segment(std::uint64_t number) const {

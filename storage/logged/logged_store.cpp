@@ -300,8 +300,6 @@ class logged_store final : public replica_store {
       memory_.close(stands_alone_);
     } catch (const std::exception&) {}
   }
-  logged_store(const logged_store&) = delete;
-  logged_store& operator=(const logged_store&) = delete;
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<merged_snapshot>(memory_, *state_); }
   std::unique_ptr<transaction> write() override {
@@ -341,8 +339,7 @@ class logged_store final : public replica_store {
       throw storage_error(storage_errc::unsupported, "The log of a replica also has what was never committed; make a whole copy.");
     std::error_code error;
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
-      throw storage_error(storage_errc::format,
-                          "There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
+      refuse_format("There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
     bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
   }
   // What the log keeps goes where the state needs its room.
@@ -388,9 +385,9 @@ class logged_store final : public replica_store {
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
-      throw storage_error(storage_errc::format,
-                          "This data says nothing of a log, so an earlier crema wrote it; use that one, or begin anew in another --data "
-                          "directory.");
+      refuse_format(
+          "This data says nothing of a log, so an earlier crema wrote it; use that one, or begin anew in another --data "
+          "directory.");
 }
 
 // What the state does not have goes into memory.

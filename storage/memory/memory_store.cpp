@@ -103,7 +103,7 @@ class memory_cursor final : public cursor {
   std::string key_, value_;
 };
 
-// The committed state and who looks at it. References to `now` are taken and dropped under the mutex, so that a count of one
+// The committed state, which snapshots share. References to `now` are taken and dropped under the mutex, so that a count of one
 // means that nobody else looks.
 struct committed {
   std::mutex mutex;
@@ -155,7 +155,7 @@ class memory_transaction final : public transaction {
   void put(table t, std::string_view key, std::string_view value) override {
     if (!is_valid_key(key)) refuse_key(key);
     if (!get(t, key)) ++grown_[at(t)];
-    changes_[at(t)].insert_or_assign(std::string(key), std::optional<std::string>(std::string(value)));
+    changes_[at(t)].insert_or_assign(std::string(key), std::string(value));
   }
   void erase(table t, std::string_view key) override {
     if (!get(t, key)) return;

@@ -79,7 +79,6 @@ class skip_list {
   /// A value that a key had from this version on.
   class version {
    public:
-    std::uint64_t number() const noexcept { return number_; }
     /// Nothing: the key was erased.
     std::optional<std::string_view> value() const noexcept {
       if (erased_) return std::nullopt;

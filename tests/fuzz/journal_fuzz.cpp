@@ -8,7 +8,7 @@
 #include "behaviors/systems.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
-#include "storage/packed/entry_block.hpp"
+#include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"
 

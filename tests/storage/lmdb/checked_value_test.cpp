@@ -1,5 +1,5 @@
 // Every value read from disk is checked: a flipped bit is an error that says where, whatever way it is read.
-#include "storage/lmdb/checked_value.hpp"
+#include "storage/lmdb/data_file.hpp"
 
 #include <array>
 #include <catch2/catch.hpp>

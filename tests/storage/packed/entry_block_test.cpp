@@ -1,4 +1,4 @@
-#include "storage/packed/entry_block.hpp"
+#include "storage/packed/packed_store.hpp"
 
 #include <catch2/catch.hpp>
 #include <limits>

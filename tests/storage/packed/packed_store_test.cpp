@@ -7,7 +7,6 @@
 #include <string>
 
 #include "storage/memory/memory_store.hpp"
-#include "storage/packed/entry_block.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage::packed_store_test {
