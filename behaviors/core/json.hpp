@@ -80,7 +80,8 @@ result<scalar> from_text(const field_spec& f, std::string_view text);
 /// The known name nearest to `name` (small edit distance), or empty: for "did you mean".
 std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known);
 
-/// JSON Schema (2020-12) of the record's visible fields.
+/// JSON Schema (2020-12) of the record's visible fields, and of one field.
 nlohmann::json json_schema(const record_type& type);
+nlohmann::json json_schema(const field_spec& f);
 
 }  // namespace crema

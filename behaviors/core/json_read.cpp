@@ -320,50 +320,6 @@ std::optional<rejection> set_field(const field_spec& f, void* object, const json
   return std::nullopt;
 }
 
-// ---- schema
-
-// Of a partial update null is refused, though an absent member stands for "not sent".
-bool shows_null(const field_spec& f) { return f.nullable && !f.omittable; }
-
-json type_name(const field_spec& f, const char* name) { return shows_null(f) ? json::array({name, "null"}) : json(name); }
-
-void add_number_limits(json& schema, const field_spec& f) {
-  if (f.min != lowest) schema["minimum"] = f.min;
-  if (f.max != highest) schema["maximum"] = f.max;
-}
-
-void add_kind(json& schema, const field_spec& f) {
-  switch (f.kind) {
-    case field_kind::integer:
-      schema["type"] = type_name(f, "integer");
-      schema["format"] = "int64";
-      return add_number_limits(schema, f);
-    case field_kind::decimal:
-      schema["type"] = type_name(f, "number");
-      schema["format"] = "double";
-      return add_number_limits(schema, f);
-    case field_kind::boolean: schema["type"] = type_name(f, "boolean"); return;
-    case field_kind::text:
-      schema["type"] = type_name(f, "string");
-      if (f.min_length > 0) schema["minLength"] = f.min_length;
-      schema["maxLength"] = f.max_length;
-      return;
-    case field_kind::time:  // not "format": "date-time", which wants a colon in the offset
-      schema["type"] = type_name(f, "string");
-      schema["examples"] = json::array({"2021-02-25T04:28:24.716+0000"});
-      return;
-    case field_kind::date:
-      schema["type"] = type_name(f, "string");
-      schema["format"] = "date";
-      return;
-    case field_kind::literal:
-      schema["type"] = type_name(f, "string");
-      schema["enum"] = f.literals;
-      if (shows_null(f)) schema["enum"].push_back(nullptr);
-      return;
-  }
-}
-
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
@@ -495,21 +451,38 @@ result<std::pair<value, as_read>> read_record(const record_type& type, const rec
   return std::pair(std::move(*made), std::move(back).take());
 }
 
+json json_schema(const field_spec& f) {
+  json schema;
+  switch (f.kind) {
+    case field_kind::integer: schema = {{"type", "integer"}, {"format", "int64"}}; break;
+    case field_kind::decimal: schema = {{"type", "number"}, {"format", "double"}}; break;
+    case field_kind::boolean: schema = {{"type", "boolean"}}; break;
+    case field_kind::text: schema = {{"type", "string"}, {"maxLength", f.max_length}}; break;
+    // Not "format": "date-time", which wants a colon in the offset.
+    case field_kind::time: schema = {{"type", "string"}, {"examples", json::array({"2021-02-25T04:28:24.716+0000"})}}; break;
+    case field_kind::date: schema = {{"type", "string"}, {"format", "date"}}; break;
+    case field_kind::literal: schema = {{"type", "string"}, {"enum", f.literals}}; break;
+  }
+  const bool is_number = f.kind == field_kind::integer || f.kind == field_kind::decimal;
+  if (is_number && f.min != lowest) schema["minimum"] = f.min;
+  if (is_number && f.max != highest) schema["maximum"] = f.max;
+  if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
+  if (f.nullable && !f.omittable) {  // of a partial update null is refused, though an absent member stands for "not sent"
+    schema["type"] = json::array({schema["type"], "null"});
+    if (f.kind == field_kind::literal) schema["enum"].push_back(nullptr);
+  }
+  if (!f.meaning.empty()) schema["description"] = f.meaning;
+  return schema;
+}
+
 json json_schema(const record_type& type) {
-  json schema{{"$schema", "https://json-schema.org/draft/2020-12/schema"},
-              {"title", type.name},
-              {"type", "object"},
-              {"properties", json::object()}};
-  auto required = json::array();
+  json schema{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", type.name}, {"type", "object"}};
+  auto& properties = schema["properties"] = json::object();
   for (const auto& f : type.fields) {
     if (f.hidden) continue;
-    auto& property = schema["properties"][std::string(f.name)];
-    property = json::object();
-    add_kind(property, f);
-    if (!f.meaning.empty()) property["description"] = f.meaning;
-    if (f.required) required.push_back(f.name);
+    properties[std::string(f.name)] = json_schema(f);
+    if (f.required) schema["required"].push_back(f.name);
   }
-  if (!required.empty()) schema["required"] = std::move(required);
   return schema;
 }
 

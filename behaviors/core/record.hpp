@@ -293,7 +293,6 @@ struct record_traits {
 };
 
 struct record_type : record_traits {
-  record_type() = default;
   explicit record_type(const record_traits& traits);
 
   std::vector<field_spec> fields;

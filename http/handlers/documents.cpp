@@ -7,7 +7,6 @@
 #include "http/message/forwarded.hpp"
 #include "http/message/negotiate.hpp"
 #include "http/openapi/openapi.hpp"
-#include "http/openapi/schemas.hpp"
 #include "http/resources/hal.hpp"
 
 namespace crema::http {

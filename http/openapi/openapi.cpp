@@ -1,21 +1,111 @@
 #include "http/openapi/openapi.hpp"
 
+#include <map>
 #include <set>
 
+#include "http/access/session_cookie.hpp"
+#include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
-#include "http/openapi/schemas.hpp"
 
-namespace crema::http {
+namespace crema::http::openapi {
 
 namespace {
 
-using nlohmann::json;
+// ---- the components that all paths share
 
-void add_operation_ids(json& paths) {
-  for (auto& [path, item] : paths.items())
-    for (auto& [method, operation] : item.items())
-      if (operation.is_object()) operation["operationId"] = openapi::operation_id(method, path);
+json problem_responses() {
+  std::map<unsigned, std::string> kinds;
+  for (const auto& k : problem_kinds()) {
+    auto& all = kinds[k.status];
+    all.append(all.empty() ? "" : "\n\n").append("**").append(k.title).append("** (`/problems/").append(k.slug).append("`): ");
+    all.append(k.meaning);
+  }
+  json responses;
+  for (const auto& [status, all] : kinds) {
+    auto& response = responses["problem" + std::to_string(status)] =
+        answer(all, content("application/problem+json", schema_ref("problem")));
+    auto& headers = response["headers"];
+    if (status == 401) headers["WWW-Authenticate"] = header_ref("WWW-Authenticate");
+    if (status == 405) headers["Allow"] = header_ref("Allow");
+    if (status == 429 || status == 503) headers["Retry-After"] = header_ref("Retry-After");
+    if (status == 429)
+      for (const auto* name : {"RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset"}) headers[name] = header_ref(name);
+  }
+  return responses;
 }
+
+json shared_headers() {
+  json all;
+  const auto add = [&](const char* name, const json& schema, const char* meaning) { all[name] = described({{"schema", schema}}, meaning); };
+  const json count = {{"type", "integer"}, {"minimum", 0}};
+  add("traceparent", matching("^00-[0-9a-f]{32}-[0-9a-f]{16}-0[01]$"), "The W3C trace context of this request's handling.");
+  add("ETag", text, "Which representation this is, for If-Match and If-None-Match.");
+  add("Cache-Control", text, "Who may keep this answer.");
+  add("Vary", text, "The headers of a request on which this answer depends.");
+  add("Location", formatted("uri"), "Where the new resource is.");
+  add("Idempotency-Replayed", {{"const", "true"}}, "The first answer under this Idempotency-Key, given again.");
+  add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
+  add("Crema-History", text, "Which history the offsets are of; every restore begins another.");
+  add("Crema-From", text, "Where a stream begins that was asked for `from=end`: the `from` to come back with before any event came.");
+  add("Allow", text, "The methods that this resource takes.");
+  add("Retry-After", count, "After how many seconds to try again.");
+  add("RateLimit-Limit", count, "Requests that may come at once.");
+  add("RateLimit-Remaining", count, "How many of them are left.");
+  add("RateLimit-Reset", count, "In how many seconds all are there again.");
+  add("WWW-Authenticate", {{"const", "Bearer"}}, "Which credentials are asked for.");
+  return all;
+}
+
+json shared_parameters(const server_settings& settings) {
+  const auto most = std::to_string(settings.page_size_max);
+  const auto how_many = "How many resources a page has; more than " + most + " are " + most + ".";
+  const auto tag_list = such_as(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
+  const json key = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}, {"pattern", "^[!-~]([ -~]*[!-~])?$"}};
+  return {
+      {"id", parameter("path", "id", true, positive, "The number of the resource.")},
+      {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "Which page, from 0.")},
+      {"size", parameter("query", "size", false, with(positive, "default", settings.page_size_default), how_many)},
+      {"finderSize", parameter("query", "size", false, with(positive, "default", settings.page_size_max), how_many)},
+      {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
+      {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
+      {"ifChanged", parameter("header", "If-None-Match", false, such_as(text, "\"1-0\""),
+                              "Only if what would be answered has none of these ETags; else 304.")},
+      {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,
+                                    "The same key and content give the first answer again, and never do anything a second time.")}};
+}
+
+json shared_schemas() {
+  auto problem = object({}, {{"type", described(formatted("uri-reference"), "A page that explains this kind of problem.")},
+                             {"status", {{"type", "integer"}, {"minimum", 400}, {"maximum", 599}}},
+                             {{"title", "detail", "path"}, text},
+                             {"instance", formatted("uri-reference")},
+                             {"timestamp", such_as(text, "2021-02-25T04:28:24.716+0000")},
+                             {"error", described(text, "The reason phrase of the status.")},
+                             {"message", described(text, "The detail once more.")},
+                             {"traceId", trace_id},
+                             {"field", described(text, "Which field, parameter or header is at fault.")}});
+  problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
+  const auto counts = {"size", "totalElements", "totalPages", "number"};
+  return {{"problem", described(problem, "RFC 9457, and what the original services answered with.")},
+          {"page", with(object({{counts, at_least(0)}}), "required", json::array_t(counts.begin(), counts.end()))},
+          {"link", link_schema()},
+          {"links", map_of(schema_ref("link"))},
+          {"linksOnly", object({{"_links", schema_ref("links")}})}};
+}
+
+json components(const server_settings& settings) {
+  const auto bearer = described({{"type", "http"}, {"scheme", "bearer"}},
+                                "A person's token (security.keysFile), or, for management, that of http.managementToken.");
+  const auto cookie = described({{"type", "apiKey"}, {"in", "cookie"}, {"name", session_cookie}},
+                                "Of a browser that has signed in by /session. A change needs the header `Crema-Page: 1`, too.");
+  return {{"schemas", shared_schemas()},
+          {"headers", shared_headers()},
+          {"parameters", shared_parameters(settings)},
+          {"responses", problem_responses()},
+          {"securitySchemes", {{"bearer", bearer}, {"cookie", cookie}}}};
+}
+
+// ---- passes over the whole document
 
 void collect_references(const json& part, std::set<std::string>& found) {
   if (part.is_object() && part.contains("$ref") && part["$ref"].is_string()) found.insert(part["$ref"].get<std::string>());
@@ -51,8 +141,8 @@ void drop_limits(json& part) {
 void let_answers_grow(json& document) {
   std::set<std::string> sent;
   for (const auto& item : document["paths"])
-    for (const auto& operation : item)
-      if (operation.is_object() && operation.contains("requestBody")) collect_references(operation["requestBody"], sent);
+    for (const auto& method : item)
+      if (method.is_object() && method.contains("requestBody")) collect_references(method["requestBody"], sent);
   for (std::size_t before = 0; before != sent.size();) {
     before = sent.size();
     for (const auto& name : std::set<std::string>(sent)) collect_references(document.at(json::json_pointer(name.substr(1))), sent);
@@ -72,9 +162,9 @@ void ask_for_rfc3339(json& document) {
     content.erase(type);
   };
   for (auto& [path, item] : document["paths"].items()) {
-    for (auto& operation : item) {
-      if (!operation.is_object()) continue;  // the path's parameters
-      for (auto& response : operation["responses"]) {
+    for (auto& method : item) {
+      if (!method.is_object()) continue;  // the path's parameters
+      for (auto& response : method["responses"]) {
         if (!response.contains("content")) continue;
         auto& content = response["content"];
         const bool plain_rows = content.contains("application/hal+json") || path.find("/search/") != std::string::npos;
@@ -83,13 +173,18 @@ void ask_for_rfc3339(json& document) {
       }
     }
   }
-  document["components"]["schemas"]["event"]["properties"]["timestamp"] = {{"type", "string"}, {"format", "date-time"}};
+  document["components"]["schemas"]["event"]["properties"]["timestamp"] = formatted("date-time");
 }
 
 }  // namespace
 
-json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
-                      const std::string& prefix, time_form times) {
+}  // namespace crema::http::openapi
+
+namespace crema::http {
+
+nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
+                                const std::string& prefix, time_form times) {
+  using nlohmann::json;
   const std::string about = "The " + system.name +
                             ": collections with their commands, finders and views, the stream of events, and what operators need. "
                             "Every error is a problem (RFC 9457), and each kind of problem has a page below /problems.";
@@ -100,19 +195,18 @@ json openapi_document(std::span<const fixed_path> paths, const system_declaratio
                    {"tags", json::array()},
                    {"paths", json::object()},
                    {"components", openapi::components(settings)}};
-  for (const auto& c : system.contexts)
-    if (c.resource) openapi::add_collection(document, *c.resource, false, settings, times);
-  for (const auto& v : system.views) openapi::add_collection(document, v.resource, true, settings, times);
-  openapi::add_events(document, system, settings);
-  openapi::add_documents(document, system, settings);
-  openapi::add_session(document, settings);
-  openapi::add_operations(document, paths, system, settings);
+  openapi::add_paths(document, paths, system, settings, times);
   if (!settings.tokens.keys_file.empty()) document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
-  if (times == time_form::rfc3339) ask_for_rfc3339(document);
-  add_operation_ids(document["paths"]);
-  drop_unused(document);
-  let_answers_grow(document);
+  if (times == time_form::rfc3339) openapi::ask_for_rfc3339(document);
+  openapi::drop_unused(document);
+  openapi::let_answers_grow(document);
   return document;
+}
+
+std::string profile_of(const resource_declaration& resource, time_form times) {
+  auto schema = openapi::row_schema(resource, times);
+  openapi::allow_additions(schema);
+  return dump_json(schema);
 }
 
 }  // namespace crema::http

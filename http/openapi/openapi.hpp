@@ -16,4 +16,7 @@ namespace crema::http {
 nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
                                 const std::string& prefix, time_form times = time_form::basic);
 
+/// What GET /profile/{collection} answers: the JSON Schema of a resource.
+std::string profile_of(const resource_declaration& resource, time_form times);
+
 }  // namespace crema::http

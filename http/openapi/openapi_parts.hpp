@@ -1,17 +1,15 @@
-// What the parts of an OpenAPI document are made of. Pure.
+// What the files of this folder share: short names for the parts of an OpenAPI document, and what each of the files adds to it. Pure.
 #pragma once
 
+#include <cstdint>
 #include <initializer_list>
 #include <nlohmann/json.hpp>
-#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/json.hpp"
-#include "http/resources/routes.hpp"
-#include "http/settings.hpp"
+#include "http/openapi/openapi.hpp"
 
 namespace crema::http::openapi {
 
@@ -20,48 +18,71 @@ using nlohmann::json;
 inline json schema_ref(const std::string& name) { return {{"$ref", "#/components/schemas/" + name}}; }
 inline json parameter_ref(const std::string& name) { return {{"$ref", "#/components/parameters/" + name}}; }
 inline json header_ref(const std::string& name) { return {{"$ref", "#/components/headers/" + name}}; }
-inline json link_ref(const std::string& name) { return {{"$ref", "#/components/links/" + name}}; }
 
-json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);
+/// The same object, with one more member.
+inline json with(json part, const char* name, json member) {
+  part[name] = std::move(member);
+  return part;
+}
 
-/// One schema under several media types.
-json content(std::initializer_list<const char*> media, const json& schema);
-/// A successful answer; `headers` name components. Every answer has a traceparent.
-json answer(const std::string& description, json content, std::initializer_list<const char*> headers = {});
+// ---- schemas.cpp: JSON Schemas (2020-12)
 
-/// An operation with its problems: those of `problems`, and those that every request can meet.
-struct operation {
-  std::string tag;
-  std::string summary;
-  std::string description;
-  json parameters = json::array();
-  json body = nullptr;
-  json responses = json::object();
-  std::vector<unsigned> problems = {};
-  bool management = false;  ///< behind the bearer token
+inline const json text = {{"type", "string"}}, number = {{"type", "integer"}, {"format", "int64"}},
+                  decimal = {{"type", "number"}, {"format", "double"}}, yes_or_no = {{"type", "boolean"}},
+                  any_object = {{"type", "object"}};
+
+inline json list_of(json items) { return {{"type", "array"}, {"items", std::move(items)}}; }
+inline json map_of(json values) { return with(any_object, "additionalProperties", std::move(values)); }
+inline json one_of(const std::vector<std::string>& names) { return with(text, "enum", names); }
+inline json matching(std::string_view pattern) { return with(text, "pattern", pattern); }
+inline json formatted(const char* format) { return with(text, "format", format); }
+inline json at_least(std::int64_t min) { return with(number, "minimum", min); }
+inline json between(std::int64_t min, std::int64_t max) { return with(at_least(min), "maximum", max); }
+inline json described(json schema, const std::string& description) { return with(std::move(schema), "description", description); }
+inline json such_as(json schema, const json& example) { return with(std::move(schema), "examples", json::array({example})); }
+
+inline const json positive = between(1, INT64_MAX), not_empty = with(text, "minLength", 1), trace_id = matching("^[0-9a-f]{32}$");
+
+/// One member of an object, or several that have the same schema.
+struct members {
+  members(std::string_view name, json of) : names{name}, schema(std::move(of)) {}
+  members(std::initializer_list<const char*> several, json of) : names(several.begin(), several.end()), schema(std::move(of)) {}
+  std::vector<std::string_view> names;
+  json schema;
 };
-json to_json(operation o, const server_settings& settings);
+/// An object that may have other members, too …
+json open_object(const std::vector<members>& required, const std::vector<members>& optional = {});
+/// … and one that may not.
+json object(const std::vector<members>& required, const std::vector<members>& optional = {});
+json link_schema();
 
-/// Of a GET whose answer has an entity tag: the conditions on it, and what they lead to.
-void add_conditions(operation& o);
+/// A resource as it is answered. Every field is there; what no command takes is read-only. `_links` and `id` are there or not.
+json row_schema(const resource_declaration& resource, time_form times);
+/// The body of one command; a transition's carries the status that chooses it.
+json body_schema(const resource_declaration& resource, const verb_declaration& verb, time_form times);
+/// The value of a finder's parameter.
+json parameter_schema(const field_spec& field);
+/// A body that would be accepted by its form, made of the fields' examples. Null where a required field has none.
+json example_body(const verb_declaration& verb);
+/// Of what is answered: a later release may add members, and values of an enumeration. Generated clients refuse what an `enum` does not
+/// have, so the values are named as `x-extensible-enum`.
+void allow_additions(json& schema);
 
-/// HEAD and OPTIONS of a path whose GET is `get`.
-void add_head_and_options(json& path_item);
-
-/// "get /orders/{id}/events" → "getOrdersByIdEvents": what code generators call the operation. Stable, and unique as paths are.
-std::string operation_id(const std::string& verb, const std::string& path);
+// ---- operator_schemas.cpp
 
 /// What operators' paths answer, for components/schemas.
 json operator_schemas();
 
-/// The shared parts: components/{schemas,headers,parameters,responses,securitySchemes}.
-json components(const server_settings& settings);
+// ---- openapi_paths.cpp
 
-// ---- the parts of the document
-void add_collection(json& document, const resource_declaration& resource, bool is_view, const server_settings& settings, time_form times);
-void add_events(json& document, const system_declaration& system, const server_settings& settings);
-void add_documents(json& document, const system_declaration& system, const server_settings& settings);
-void add_session(json& document, const server_settings& settings);
-void add_operations(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings);
+json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);
+/// A schema under one media type.
+inline json content(const char* media_type, const json& schema) { return {{media_type, {{"schema", schema}}}}; }
+/// `headers` name components. Every answer has a traceparent.
+json answer(const std::string& description, json media = nullptr, std::initializer_list<const char*> headers = {});
+
+/// Every path of the system, with its tag and the schemas that only it uses.
+void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
+               time_form times);
 
 }  // namespace crema::http::openapi

@@ -1,24 +1,22 @@
-#include "http/openapi/schemas.hpp"
-
+// JSON Schemas (2020-12) of what is answered and of what is accepted, from the field lists. Pure.
+//
+// A request may say more than it has to: a number as a text, a text as a number, null for what is not sent, and what was read with the
+// resource. The schemas say so too, because they forbid everything else. Where a value has several forms, the first is the one that is
+// answered. What is answered is open: a client that was made of these schemas has to live with a later release.
 #include <algorithm>
-#include <nlohmann/json.hpp>
+#include <limits>
 
-#include "behaviors/core/json.hpp"
+#include "http/openapi/openapi_parts.hpp"
 
-namespace crema::http {
+namespace crema::http::openapi {
 
 namespace {
-
-using nlohmann::json;
 
 // Texts may have no control characters but tab and newline.
 constexpr std::string_view no_controls = "^[^\\u0000-\\u0008\\u000B-\\u001F]*$";
 
 void add_null(json& schema) {
-  if (schema.contains("anyOf")) {
-    schema["anyOf"].push_back({{"type", "null"}});
-    return;
-  }
+  if (schema.contains("anyOf")) return schema["anyOf"].push_back({{"type", "null"}});
   if (schema.contains("enum")) {
     auto& values = schema["enum"];
     if (std::find(values.begin(), values.end(), nullptr) == values.end()) values.push_back(nullptr);
@@ -61,24 +59,18 @@ std::string digits_form(const field_spec& f) {
 // The integers that are texts of at most `length` characters, and that a reader of JSON holds.
 json integers_of_length(std::size_t length) {
   constexpr std::size_t digits_max = std::numeric_limits<std::uint64_t>::digits10 + 1;
-  json schema = {{"type", "integer"},
-                 {"format", "int64"},
-                 {"minimum", std::numeric_limits<std::int64_t>::min()},
-                 {"maximum", std::numeric_limits<std::uint64_t>::max()}};
-  if (length >= digits_max) return schema;
+  if (length >= digits_max) return with(at_least(INT64_MIN), "maximum", UINT64_MAX);
   std::int64_t power = 1;  // of ten
   for (std::size_t i = 1; i < length; ++i) power *= 10;
-  schema["minimum"] = 1 - power;  // the sign is a character too
-  schema["maximum"] = (static_cast<std::uint64_t>(power) * 10) - 1;
-  return schema;
+  return with(at_least(1 - power), "maximum", (static_cast<std::uint64_t>(power) * 10) - 1);  // the sign is a character too
 }
 
 // A number may come as a text, an integer as the text of a field.
 void accept_other_forms(json& schema, const field_spec& f) {
   switch (f.kind) {
-    case field_kind::integer: return add_form(schema, {{"type", "string"}, {"pattern", "^" + digits_form(f) + "$"}});
-    case field_kind::decimal: return add_form(schema, {{"type", "string"}, {"pattern", "^" + digits_form(f) + "(\\.[0-9]{1,2})?$"}});
-    case field_kind::boolean: return add_form(schema, {{"type", "string"}, {"enum", {"true", "false"}}});
+    case field_kind::integer: return add_form(schema, matching("^" + digits_form(f) + "$"));
+    case field_kind::decimal: return add_form(schema, matching("^" + digits_form(f) + "(\\.[0-9]{1,2})?$"));
+    case field_kind::boolean: return add_form(schema, one_of({"true", "false"}));
     case field_kind::text:
       schema["pattern"] = f.keep_form.empty() ? no_controls : f.keep_form;
       if (f.keep == nullptr && f.min_length <= 1) add_form(schema, integers_of_length(f.max_length));
@@ -94,18 +86,15 @@ void describe(json& schema, const std::string& more) {
   schema["description"] = before.empty() ? more : before + " " + more;
 }
 
-json property_of(const record_type& type, const field_spec& f, time_form times) {
-  auto property = json_schema(type)["properties"][std::string(f.name)];
-  if (f.kind == field_kind::time && times == time_form::rfc3339) {
-    property["format"] = "date-time";
-    property["examples"] = json::array({"2021-02-25T04:28:24.716Z"});
-  }
-  if (!f.example.empty()) property["examples"] = json::array({json_or_throw(f.example)});
-  return property;
+json property_of(const field_spec& f, time_form times) {
+  auto property = json_schema(f);
+  if (f.kind == field_kind::time && times == time_form::rfc3339)
+    property = such_as(with(property, "format", "date-time"), "2021-02-25T04:28:24.716Z");
+  return f.example.empty() ? property : such_as(property, json_or_throw(f.example));
 }
 
-json sent_property(const record_type& type, const field_spec& f, time_form times) {
-  auto property = property_of(type, f, times);
+json sent_property(const field_spec& f, time_form times) {
+  auto property = property_of(f, times);
   drop_null(property);
   accept_other_forms(property, f);
   if (!f.required && !f.omittable) add_null(property);
@@ -121,17 +110,25 @@ bool taken_by_a_command(const resource_declaration& r, std::string_view name) {
   });
 }
 
-json links_schema() {
-  const json link = {{"type", "object"},
-                     {"properties", {{"href", {{"type", "string"}}}, {"templated", {{"type", "boolean"}}}}},
-                     {"required", {"href"}},
-                     {"additionalProperties", false}};
-  return {{"type", "object"}, {"readOnly", true}, {"additionalProperties", link}};
+}  // namespace
+
+json open_object(const std::vector<members>& required, const std::vector<members>& optional) {
+  auto schema = any_object;
+  auto& properties = schema["properties"] = json::object();
+  const auto add = [&](const members& m) {
+    for (const auto name : m.names) properties[std::string(name)] = m.schema;
+  };
+  std::ranges::for_each(required, add);
+  for (const auto& property : properties.items()) schema["required"].push_back(property.key());
+  std::ranges::for_each(optional, add);
+  return schema;
 }
 
-json id_schema() { return {{"type", "integer"}, {"format", "int64"}, {"minimum", 1}, {"readOnly", true}}; }
+json object(const std::vector<members>& required, const std::vector<members>& optional) {
+  return with(open_object(required, optional), "additionalProperties", false);
+}
 
-}  // namespace
+json link_schema() { return object({{"href", text}}, {{"templated", yes_or_no}}); }
 
 json row_schema(const resource_declaration& r, time_form times) {
   auto schema = json_schema(*r.row);
@@ -140,13 +137,13 @@ json row_schema(const resource_declaration& r, time_form times) {
   for (const auto& f : r.row->fields) {
     if (f.hidden) continue;
     const std::string name(f.name);
-    properties[name] = property_of(*r.row, f, times);
+    properties[name] = property_of(f, times);
     if (f.kind == field_kind::date && !f.required) add_null(properties[name]);  // a day that is not known yet
     if (!taken_by_a_command(r, name)) properties[name]["readOnly"] = true;
     schema["required"].push_back(name);
   }
-  if (!properties.contains("id")) properties["id"] = id_schema();
-  properties["_links"] = links_schema();
+  if (!properties.contains("id")) properties["id"] = with(at_least(1), "readOnly", true);
+  properties["_links"] = with(map_of(link_schema()), "readOnly", true);
   schema["additionalProperties"] = false;
   return schema;
 }
@@ -165,25 +162,18 @@ void allow_additions(json& schema) {
     if (schema.contains(inner) && schema[inner].is_object()) allow_additions(schema[inner]);
 }
 
-std::string profile_of(const resource_declaration& r, time_form times) {
-  auto schema = row_schema(r, times);
-  allow_additions(schema);
-  return dump_json(schema);
-}
-
 json body_schema(const resource_declaration& r, const verb_declaration& v, time_form times) {
   const auto& type = *v.command;
   json schema = {{"title", type.name}, {"type", "object"}, {"additionalProperties", false}};
   auto& properties = schema["properties"] = json::object();
-  auto required = json::array();
   for (const auto& f : type.fields) {
     if (f.hidden) continue;
-    properties[std::string(f.name)] = sent_property(type, f, times);
-    if (f.required) required.push_back(f.name);
+    properties[std::string(f.name)] = sent_property(f, times);
+    if (f.required) schema["required"].push_back(f.name);
   }
   if (!v.status.empty()) {
     properties["status"] = {{"type", "string"}, {"const", v.status}};
-    required.push_back("status");
+    schema["required"].push_back("status");
   }
   const auto row = row_schema(r, times);
   for (const auto& [name, shown] : row["properties"].items()) {
@@ -195,24 +185,19 @@ json body_schema(const resource_declaration& r, const verb_declaration& v, time_
   }
   for (const auto* name : {"_links", "_embedded"})
     properties[name] = {{"type", {"object", "null"}}, {"readOnly", true}, {"description", "As it was read; ignored."}};
-  if (!required.empty()) schema["required"] = std::move(required);
   if (auto example = example_body(v); !example.is_null()) schema["examples"] = json::array({std::move(example)});
   return schema;
 }
 
 json parameter_schema(const field_spec& f) {
-  record_type alone;
-  alone.fields = {f};
-  auto schema = property_of(alone, f, time_form::basic);
+  auto schema = property_of(f, time_form::basic);
   drop_null(schema);
   if (f.kind == field_kind::text) {
     schema["pattern"] = no_controls;
     schema.erase("minLength");
   }
-  if (f.kind == field_kind::integer) {  // a value beyond the field's limits is a fair question: it finds nothing
-    schema["minimum"] = std::numeric_limits<std::int64_t>::min();
-    schema["maximum"] = std::numeric_limits<std::int64_t>::max();
-  }
+  // A value beyond the field's limits is a fair question: it finds nothing.
+  if (f.kind == field_kind::integer) schema.update(between(INT64_MIN, INT64_MAX));
   return schema;
 }
 
@@ -227,4 +212,4 @@ json example_body(const verb_declaration& v) {
   return body;
 }
 
-}  // namespace crema::http
+}  // namespace crema::http::openapi

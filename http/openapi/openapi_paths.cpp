@@ -1,0 +1,469 @@
+// The paths of an OpenAPI document: a system's collections, its events, what describes it, the session, and what operators use.
+#include <algorithm>
+#include <cctype>
+
+#include "base/telemetry/history.hpp"
+#include "http/message/problem.hpp"
+#include "http/openapi/openapi_parts.hpp"
+
+namespace crema::http::openapi {
+
+json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description) {
+  return {{"in", in}, {"name", name}, {"required", required}, {"schema", std::move(schema)}, {"description", description}};
+}
+
+json answer(const std::string& description, json media, std::initializer_list<const char*> headers) {
+  json response = {{"description", description}};
+  for (const auto* name : {"traceparent", "Cache-Control"}) response["headers"][name] = header_ref(name);
+  for (const auto* name : headers) response["headers"][name] = header_ref(name);
+  if (!media.is_null()) response["content"] = std::move(media);
+  return response;
+}
+
+namespace {
+
+// ---- operations
+
+// What can happen to any request, whatever its path.
+constexpr unsigned of_any_request[] = {400, 405, 408, 413, 414, 417, 429, 431, 500, 501, 503};
+
+struct operation {
+  std::string tag, summary;
+  json responses = json::object();
+  std::vector<unsigned> problems{};  // besides those of any request
+  json parameters = json::array();
+  json body = nullptr;
+  std::string description{};  // empty: the summary
+  json security = nullptr;    // null: as the document says
+};
+
+json problem_ref(unsigned status) { return {{"$ref", "#/components/responses/problem" + std::to_string(status)}}; }
+
+// The library calls this wherever an operation is assigned to a part of the document.
+void to_json(json& out, const operation& o) {
+  out = {{"tags", json::array({o.tag})}, {"summary", o.summary}, {"description", o.description.empty() ? o.summary + "." : o.description}};
+  if (!o.parameters.empty()) out["parameters"] = o.parameters;
+  if (!o.body.is_null()) out["requestBody"] = o.body;
+  if (!o.security.is_null()) out["security"] = o.security;
+  auto& responses = out["responses"] = o.responses;
+  for (const auto status : o.problems) responses.emplace(std::to_string(status), problem_ref(status));
+  for (const auto status : of_any_request) responses.emplace(std::to_string(status), problem_ref(status));
+}
+
+// "get /orders/{id}/events" → "getOrdersByIdEvents": what code generators call the operation. Stable, and unique as paths are.
+std::string operation_id(std::string method, const std::string& path) {
+  bool upper = true;
+  for (const char c : path) {
+    if (c == '{') method += "By";
+    const bool separates = c == '/' || c == '{' || c == '}' || c == '-' || c == '.';
+    if (!separates) method += upper ? static_cast<char>(std::toupper(static_cast<unsigned char>(c))) : c;
+    upper = separates;
+  }
+  return method;
+}
+
+json as_json(const json& schema) { return content("application/json", schema); }
+json as_hal(const std::string& name) { return with(as_json(schema_ref(name)), "application/hal+json", {{"schema", schema_ref(name)}}); }
+json or_csv(json media) { return with(std::move(media), "text/csv", {{"schema", text}}); }
+json as_text() { return content("text/plain", text); }
+json body_of(json media) { return {{"required", true}, {"content", std::move(media)}}; }
+json ok(const std::string& description, json media) { return {{"200", answer(description, std::move(media))}}; }
+json query(const char* name, json schema, const char* meaning) { return parameter("query", name, false, std::move(schema), meaning); }
+
+void add_tag(json& document, const std::string& name, const char* description) {
+  document["tags"].push_back({{"name", name}, {"description", description}});
+}
+
+// A GET whose answer has an entity tag: with the conditions on it, and what they lead to.
+operation conditional(operation o) {
+  o.parameters.push_back(parameter_ref("If-Match"));
+  o.parameters.push_back(parameter_ref("ifChanged"));
+  for (const auto* name : {"ETag", "Vary"}) o.responses["200"]["headers"][name] = header_ref(name);
+  o.responses["304"] = answer("What would be answered has the ETag that was sent.", nullptr, {"ETag", "Vary"});
+  o.problems.push_back(412);
+  return o;
+}
+
+void add_head_and_options(json& path_item) {
+  const auto& get = path_item.at("get");
+  const auto summary = get.at("summary").get<std::string>();
+  auto& head = path_item["head"] = described(with(get, "summary", summary + ": the headers only"), "As GET, without the body.");
+  auto& options = path_item["options"] = {
+      {"tags", get.at("tags")}, {"summary", summary + ": the methods"}, {"description", "Which methods this resource takes."}};
+  options["responses"]["200"] = answer("Nothing but headers.", nullptr, {"Allow"});
+  for (auto& [status, response] : head["responses"].items()) {
+    response.erase("content");
+    if (!response.contains("$ref")) continue;
+    if (status != "422") options["responses"][status] = response;
+    response = {{"description", "As of GET, without the body."}};
+  }
+}
+
+// ---- collections
+
+constexpr std::pair<verb, const char*> verb_methods[] = {
+    {verb::create, "post"}, {verb::patch, "patch"}, {verb::replace, "put"}, {verb::remove, "delete"}};
+
+bool offers(const resource_declaration& r, verb on) { return std::ranges::count(r.verbs, on, &verb_declaration::on) > 0; }
+
+// `size`: the component of this parameter.
+operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
+  std::string names = "id";
+  for (const auto& f : r.row->fields)
+    if (!f.hidden) names.append("|").append(f.name);
+  const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
+  auto sort =
+      query("sort", such_as(list_of(key), json::array({"id,desc"})), "Fields and a direction, as `id,desc`. Several count in order.");
+  sort["style"] = "form";
+  sort["explode"] = true;
+  const auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor sort is said.",
+                        or_csv(as_hal(r.collection + "Page")));
+  return {r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort})};
+}
+
+operation finder_operation(const resource_declaration& r, const finder_declaration& f) {
+  auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize");
+  for (const auto at : f.fields) {
+    auto field = r.row->fields[at];
+    if (!f.among.empty()) field.literals.clear();
+    for (const auto literal : f.among) field.literals.push_back(r.row->fields[at].literals[static_cast<std::size_t>(literal)]);
+    const bool most = f.up_to && at == f.fields.back();
+    o.parameters.push_back(parameter("query", field.name, true, parameter_schema(field), most ? "At most this." : "Exactly this."));
+  }
+  if (!f.plain_array) return o;
+  o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))), {"Link"});
+  o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
+  if (!f.sum_of) return o;
+  o.description = "An array: the numbers of what " + r.finders[*f.sum_of].name + " finds, added up";
+  for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
+  o.description += ". An `id` is the place in this answer.";
+  return o;
+}
+
+json command_body(const resource_declaration& r, verb on) {
+  json choices = json::array(), examples = json::object();
+  for (const auto& v : r.verbs) {
+    if (v.on != on) continue;
+    choices.push_back(schema_ref(std::string(v.command->name)));
+    if (auto body = example_body(v); !body.is_null()) examples[std::string(v.command->name)] = {{"value", std::move(body)}};
+  }
+  auto media = as_json(choices.size() == 1 ? choices[0] : json{{"anyOf", choices}});
+  if (!examples.empty()) media["application/json"]["examples"] = std::move(examples);
+  return body_of(std::move(media));
+}
+
+operation command_operation(const resource_declaration& r, verb on) {
+  operation o{r.collection, {}, json::object(), {404, 409, 422, 504}};
+  if (on != verb::remove) {
+    o.body = command_body(r, on);
+    o.problems.push_back(415);
+  }
+  if (on != verb::create) {
+    o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match")});
+    o.problems.push_back(412);
+  }
+  o.parameters.push_back(parameter_ref("Idempotency-Key"));
+  if (on == verb::create) {
+    o.summary = "A new one of /" + r.collection;
+    o.responses["201"] = answer("It is there, and durable.", as_hal(r.singular), {"ETag", "Location", "Idempotency-Replayed"});
+  } else if (on == verb::remove) {
+    o.summary = "Removes or cancels one of /" + r.collection;
+    o.responses["204"] = answer("Done, and durable.", nullptr, {"Idempotency-Replayed"});
+  } else {
+    o.summary = (on == verb::patch ? "Changes one of /" : "Replaces one of /") + r.collection;
+    o.description =
+        o.summary + ". A whole representation as it was read may be sent: what cannot be changed is ignored while it is still so.";
+    o.responses["200"] = answer("The resource as it is now, durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+  }
+  return o;
+}
+
+// From what a POST made to what can be done with it. OpenAPI cannot take a number out of a URL by itself; tools that can, read the pattern.
+void add_links(json& document, json& created, const std::string& item) {
+  for (const auto* method : {"get", "patch", "put", "delete"}) {
+    if (!document["paths"][item].contains(method)) continue;
+    const auto id = operation_id(method, item);
+    created["links"][id] = {{"$ref", "#/components/links/" + id}};
+    document["components"]["links"][id] = {
+        {"operationId", id}, {"description", "What was made."}, {"parameters", {{"id", "$response.header.Location#regex:/([0-9]+)$"}}}};
+  }
+}
+
+void add_collection(json& document, const resource_declaration& r, const char* description, time_form times) {
+  add_tag(document, r.collection, description);
+  auto& schemas = document["components"]["schemas"];
+  schemas[r.singular] = row_schema(r, times);
+  schemas[r.singular].erase("$schema");
+  const auto embedded = object({{r.collection, list_of(schema_ref(r.singular))}});
+  schemas[r.collection + "Page"] = object({{"_embedded", embedded}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}});
+  for (const auto& v : r.verbs)
+    if (v.on != verb::remove) schemas[std::string(v.command->name)] = body_schema(r, v, times);
+
+  auto& paths = document["paths"];
+  const auto all = "/" + r.collection, item = all + "/{id}";
+  paths[all]["get"] = conditional(page_operation(r, "A page of " + all, "size"));
+  paths[item]["parameters"] = json::array({parameter_ref("id")});
+  paths[item]["get"] = conditional({r.collection, "One of " + all, ok("The resource.", as_hal(r.singular)), {404}});
+  add_head_and_options(paths[all]);
+  add_head_and_options(paths[item]);
+  for (const auto& [on, method] : verb_methods)
+    if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
+  if (offers(r, verb::create)) add_links(document, paths[all]["post"]["responses"]["201"], item);
+  paths[all + "/search"]["get"] =
+      conditional({r.collection, "The finders of " + all, ok("A link for each, as a URI template.", as_hal("linksOnly"))});
+  for (const auto& f : r.finders) paths[all + "/search/" + f.name]["get"] = conditional(finder_operation(r, f));
+}
+
+// ---- events
+
+json context_names(const system_declaration& system) {
+  std::vector<std::string> names;
+  for (const auto& c : system.contexts) names.push_back(c.name);
+  return one_of(names);
+}
+
+json event_names(const system_declaration& system) {
+  std::vector<std::string> names;
+  for (const auto& c : system.contexts)
+    for (const auto& h : c.events) names.emplace_back(h.type->name);
+  return one_of(names);
+}
+
+json event_schema(const system_declaration& system) {
+  auto schema = open_object({{"eventType", event_names(system)},
+                             {"timestamp", described(text, "UTC, as 20210119130159.")},
+                             {"id", described(number, "The number of the aggregate.")},
+                             {"offset", described(number, "Grows strictly; `from` reads on from here.")},
+                             {"traceId", trace_id},
+                             {"context", context_names(system)}});
+  schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
+  return described(schema, "What happened, with the fields of the aggregate as it then was.");
+}
+
+operation stream_operation(const std::string& tag, const std::string& summary, unsigned problem, json filters = json::array()) {
+  operation o{tag, summary, json::object(), {problem, 410}, std::move(filters)};
+  o.description = summary + ", oldest first: as NDJSON, or as server-sent events where `Accept` names them.";
+  o.parameters.push_back(query("from", matching("^(end|([0-9a-f]{16}-)?[0-9]{1,18})$"),
+                               "The first offset that is wanted: alone, or behind its history and a hyphen, as the ids of server-sent "
+                               "events are. `end`: only what comes next."));
+  o.parameters.push_back(query(
+      "follow", yes_or_no, "Whether the stream goes on with what happens next; by default server-sent events do, and NDJSON does not."));
+  o.parameters.push_back(parameter("header", "Last-Event-ID", false, matching("^(([0-9a-f]{16}-)?[0-9]{1,18})?$"),
+                                   "The last offset that was seen; counts before `from`."));
+  const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref("event")}};
+  const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
+  o.responses["200"] = answer("One event a line.", media, {"Crema-History", "Crema-From"});
+  return o;
+}
+
+void add_groups(json& paths, const server_settings& settings) {
+  const auto name = with(not_empty, "maxLength", 255);
+  auto& get = paths["/events"]["get"];
+  for (const auto& more :
+       {query("group", name, "The next batch of this consumer group, as NDJSON. Not together with `from`, `follow`, `type` and `id`."),
+        query("member", name, "With `group`: the reader's name, which operators see."),
+        query("size", between(1, settings.page_size_max), "With `group`: so many events at the most; 100 if left out."),
+        query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to the setting feed.waitMsMax.")})
+    get["parameters"].push_back(more);
+  get["responses"]["200"]["headers"]["Crema-Receipt"] =
+      described({{"schema", text}}, "Of a group's batch that has events: what acknowledges it.");
+  operation o{
+      "events", "To acknowledge a batch of a consumer group", {{"204", answer("The group's place is durable.")}}, {409, 410, 415, 422}};
+  o.body = body_of(as_json(open_object({{"group", name}, {"receipt", described(text, "The batch's header Crema-Receipt.")}})));
+  paths["/events/acknowledgements"]["post"] = o;
+}
+
+void add_events(json& document, const system_declaration& system, const server_settings& settings) {
+  add_tag(document, "events", "What happened.");
+  document["components"]["schemas"]["event"] = event_schema(system);
+  auto& paths = document["paths"];
+  const auto filters = json::array({query("type", event_names(system), "Only events of this type."),
+                                    query("context", context_names(system), "Only events of this context."),
+                                    query("id", positive, "Only events of aggregates with this number.")});
+  paths["/events"]["get"] = stream_operation("events", "The events of the whole system", 409, filters);
+  add_groups(paths, settings);
+  const auto tree = ok("Every conversation in which it took part.", as_json(schema_ref("causalTree")));
+  for (const auto& c : system.contexts) {
+    if (!c.resource) continue;
+    const auto& name = c.resource->collection;
+    auto &events = paths["/" + name + "/{id}/events"], &trace = paths["/" + name + "/{id}/trace"];
+    events["parameters"] = trace["parameters"] = json::array({parameter_ref("id")});
+    events["get"] = stream_operation(name, "The events of one of /" + name, 404);
+    trace["get"] = conditional({name, "What led to what, of one of /" + name, tree, {404}});
+  }
+}
+
+// ---- the paths that every system has
+
+void add_documents(json& document, const system_declaration& system) {
+  add_tag(document, "documents", "What describes the system.");
+  const auto add = [&](const std::string& path, const std::string& summary, json media) -> json& {
+    return document["paths"][path]["get"] = conditional({"documents", summary, ok(summary + ".", std::move(media))});
+  };
+  add("/", "Links to every collection", as_hal("linksOnly"))["responses"]["302"] =
+      answer("To the pages, where `Accept` prefers HTML.", nullptr, {"Vary"});
+  add("/profile", "Links to the JSON Schema of every collection", as_hal("linksOnly"));
+  const auto times = query("times", one_of({"rfc3339"}),
+                           "The document for clients that ask for RFC 3339 times, by `times=rfc3339` behind a media type of `Accept`.");
+  const auto add_profile = [&](const std::string& name) {
+    add("/profile/" + name, "The JSON Schema of /" + name, content("application/schema+json", any_object))["parameters"].push_back(times);
+  };
+  for (const auto& c : system.contexts)
+    if (c.resource) add_profile(c.resource->collection);
+  for (const auto& v : system.views) add_profile(v.resource.collection);
+  add("/openapi.json", "This document", as_json(any_object))["parameters"].push_back(times);
+  add("/problems", "The kinds of problems", as_text());
+  add("/problems/{slug}", "What a kind of problem means, and what to do", as_text())["responses"]["404"] = problem_ref(404);
+}
+
+json session_schema() {
+  const auto own = map_of({{"anyOf", json::array({text, number})}});
+  return object({{"asks", described(yes_or_no, "Whether this node asks who somebody is. If not, there is nothing else.")}},
+                {{"signedIn", yes_or_no},
+                 {"issuer", described(yes_or_no, "Whether /session/sign-in leads to the issuer of tokens.")},
+                 {"name", text},
+                 {"roles", list_of(text)},
+                 {"own", described(own, "The fields that tell which rows are the person's own, with their values.")},
+                 {"until", described(formatted("date-time"), "When the token ends. Left out: never.")}});
+}
+
+void add_session(json& document) {
+  add_tag(document, "session", "How somebody signs in by a browser.");
+  document["components"]["schemas"]["session"] = described(session_schema(), "Who the browser is.");
+  const auto add = [&](const char* path, const char* method, const char* summary, const json& responses, std::vector<unsigned> problems,
+                       const json& parameters, const json& body = nullptr) {
+    const auto open_to_everybody = json::array();
+    document["paths"][path][method] =
+        operation{"session", summary, responses, std::move(problems), parameters, body, {}, open_to_everybody};
+  };
+  const auto session = ok("Who the browser is.", as_json(schema_ref("session")));
+  const auto from_page =
+      json::array({parameter("header", "Crema-Page", true, {{"const", "1"}},
+                             "What a page of another origin cannot send. Each change that comes with the session's cookie needs it.")});
+  const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
+  add("/session", "get", "Who the browser is", session, {}, json::array());
+  add("/session", "post", "To sign in with a token", session, {401, 403, 415, 422}, from_page, body_of(as_json(token)));
+  add("/session", "delete", "To sign out", {{"204", answer("The token does not count here any more.")}}, {403}, from_page);
+
+  json redirect = {{"302", answer("The browser goes on.")}};
+  redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "To where.");
+  add("/session/sign-in", "get", "To sign in at the issuer of tokens", redirect, {404},
+      json::array({query("to", matching("^/ui/[a-z]*$"), "The page to go to afterwards.")}));
+  add("/session/callback", "get", "Where the issuer sends the browser back to", redirect, {401, 403, 404},
+      json::array({query("state", text, "Which attempt to sign in this ends."),
+                   query("code", text, "What the issuer gives a token for, once."), query("error", text, "Why it gives none.")}));
+}
+
+// The same behind the bearer token.
+operation managing(operation o, const server_settings& settings) {
+  o.tag = "management";
+  o.problems.insert(o.problems.end(), {401, 403});
+  o.security = json::array({{{"bearer", json::array()}}});
+  if (!settings.tokens.keys_file.empty()) o.security.push_back({{"cookie", json::array()}});
+  if (settings.management_token.empty()) o.security.push_back(json::object());
+  return o;
+}
+
+void add_management(json& paths, const server_settings& settings) {
+  const auto ignored =
+      described(body_of(as_json(json::object())), "Ignored. Its content type shows that no web page of another origin has sent it.");
+  const auto add = [&](const char* method, const std::string& path, const std::string& summary, const json& responses,
+                       std::vector<unsigned> problems, const char* body = nullptr) {
+    operation o{{}, summary, responses, std::move(problems)};
+    if (std::string_view(method) == "post") o.body = body == nullptr ? ignored : body_of(as_json(schema_ref(body)));
+    paths[path][method] = managing(std::move(o), settings);
+  };
+  const auto done = [](const char* description, const char* schema) { return ok(description, as_json(schema_ref(schema))); };
+  const json nothing = {{"204", answer("Done.")}};
+
+  for (const std::string action : {"stop", "start"})
+    add("post", "/actuator/contexts/{name}/" + action, "To " + action + " a context", done("It is so.", "contextState"), {404, 409, 415});
+  add("delete", "/actuator/deadletters/{id}", "To drop a dead letter", nothing, {404, 409});
+  add("post", "/actuator/deadletters/{id}/replay", "To send a dead letter again: no ask, and a request only under its key",
+      done("It is on its way.", "replayed"), {404, 409, 415});
+  const std::string node = "/actuator/cluster/{node}";
+  add("delete", node, "To take a node that is gone for good out of the cluster", nothing, {404, 409});
+  add("post", node + "/drain", "To let a node lead no more, and be sent no requests, before it is stopped", nothing, {404, 409, 415});
+  add("post", node + "/add", "To let a drained node do its part again", nothing, {404, 409, 415});
+  add("post", node + "/lead", "To hand the lead to a node", nothing, {404, 409, 415});
+  add("delete", "/actuator/groups/{name}", "To forget a consumer group that has no members", nothing, {404, 409});
+  add("post", "/actuator/backup", "To take a backup, or to bring one up to date", done("The copy is complete.", "backup"), {409, 415, 422},
+      "wantedBackup");
+  if (!settings.faults_enabled) return;  // then these paths are not there
+  const auto fault = schema_ref("fault");
+  add("get", "/actuator/faults", "Injected faults", ok("How often each struck.", as_json(list_of(fault))), {404});
+  add("post", "/actuator/faults", "To inject a fault", {{"201", answer("It is on.", as_json(fault), {"Location"})}}, {404, 415, 422},
+      "wantedFault");
+  add("delete", "/actuator/faults", "To remove all faults", done("How many there were.", "removed"), {404});
+  add("get", "/actuator/faults/{id}", "One injected fault", done("How often it struck.", "fault"), {404});
+  add("delete", "/actuator/faults/{id}", "To remove a fault", nothing, {404});
+  add("get", "/makeZombie", "To make the node a zombie", ok("It is one.", as_text()), {});
+}
+
+operation operator_report(const std::string& summary, json media) { return {"operations", summary, ok(summary + ".", std::move(media))}; }
+
+operation health_probe(const char* summary, const char* schema) {
+  const auto media = as_json(schema_ref(schema));
+  const auto down = with(media, "application/problem+json", {{"schema", schema_ref("problem")}});  // refused before it was looked
+  return {"operations", summary, with(ok("UP.", media), "503", answer("DOWN.", down))};
+}
+
+void add_operations(json& document, std::span<const fixed_path> rows, const server_settings& settings) {
+  add_tag(document, "operations", "How the node is.");
+  add_tag(document, "management", "What changes the node; see http.managementToken and security.keysFile.");
+  document["components"]["schemas"].update(operator_schemas());
+  auto& paths = document["paths"];
+  for (const auto& row : rows) {
+    if (row.schema.empty()) continue;
+    const auto schema = schema_ref(std::string(row.schema.substr(0, row.schema.find("[]"))));
+    const auto o = operator_report(std::string(row.summary), as_json(row.schema.ends_with("[]") ? list_of(schema) : schema));
+    paths[std::string(row.path)]["get"] = has(row.traits, path_trait::is_management) ? managing(o, settings) : o;
+  }
+  for (const auto* path : {"/actuator/cluster", "/actuator/traces/{id}"}) paths[path]["get"]["responses"]["404"] = problem_ref(404);
+  paths["/actuator/health"]["get"] = health_probe("Health with components", "health");
+  paths["/actuator/health/liveness"]["get"] = health_probe("Whether the node has to be restarted", "status");
+  paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node takes requests", "status");
+  paths["/actuator/prometheus"]["get"] = operator_report("Metrics", as_text());
+  if (settings.faults_enabled) paths["/isHealthy"]["get"] = operator_report("Whether the node is no zombie", as_text());
+  add_management(paths, settings);
+}
+
+// Each is for all paths that begin so.
+void add_parameters(json& paths, const system_declaration& system) {
+  std::vector<std::string> slugs;
+  for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
+  const auto context = query("context", context_names(system), "Only those of this context.");
+  const std::pair<const char*, json> parameters[] = {
+      {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The end of a problem's `type`.")},
+      {"/actuator/history", query("last", with(positive, "default", telemetry::history::points_max), "Only so many of the latest values.")},
+      {"/actuator/holds", context},
+      {"/actuator/outbox", context},
+      {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
+      {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
+      {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
+      {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
+      {"/actuator/deadletters/{id}", parameter("path", "id", true, positive, "Which one.")},
+      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "Which one.")}};
+  for (auto& [path, item] : paths.items())
+    for (const auto& [beginning, one] : parameters)
+      if (path.starts_with(beginning)) item["parameters"] = json::array({one});
+}
+
+}  // namespace
+
+void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,
+               time_form times) {
+  for (const auto& c : system.contexts)
+    if (c.resource) add_collection(document, *c.resource, "Resources and their commands.", times);
+  for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
+  add_events(document, system, settings);
+  add_documents(document, system);
+  add_session(document);
+  add_operations(document, rows, settings);
+  add_parameters(document["paths"], system);
+  for (auto& [path, item] : document["paths"].items())
+    for (auto& [method, one] : item.items())
+      if (one.is_object()) one["operationId"] = operation_id(method, path);
+}
+
+}  // namespace crema::http::openapi
