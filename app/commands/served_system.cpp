@@ -17,7 +17,7 @@
 #include "app/outbound/postgresql/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/permissions.hpp"
+#include "behaviors/core/declaration.hpp"
 #include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
 #include "storage/maintenance/maintenance.hpp"

@@ -14,7 +14,7 @@ namespace crema::breakfast {
 
 system_declaration breakfast() {
   system_builder s("breakfast");
-  s.setting({"autoShip", true, "Whether a delivery starts by itself.", 0, 0});
+  s.setting({"autoShip", true, "Whether a delivery starts by itself."});
   s.every_event_says("me", true);
 
   // Their order numbers them on disk: FROZEN, append only.

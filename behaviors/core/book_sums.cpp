@@ -30,7 +30,7 @@ book_sums::book_sums(const system_declaration& system, std::size_t open_max)
     : declared_(system.books), open_max_(open_max), books_(declared_.size()) {
   for (std::size_t i = 0; i < declared_.size(); ++i)
     for (const auto& e : declared_[i].entries) lines_.push_back({e.event, i, &e});
-  std::stable_sort(lines_.begin(), lines_.end(), [](const line& a, const line& b) { return std::less<>()(a.event, b.event); });
+  std::ranges::stable_sort(lines_, {}, &line::event);
 }
 
 void book_sums::count(const value& event, std::uint64_t number, timestamp at) {
@@ -90,9 +90,7 @@ book_sums::summary book_sums::of(std::size_t place, timestamp broken_before, std
     s.oldest.push_back({number, left + raised, right + raised, {of.since_ms}});
   }
   const auto end = s.oldest.begin() + static_cast<std::ptrdiff_t>(std::min(listed_max, s.oldest.size()));
-  std::partial_sort(s.oldest.begin(), end, s.oldest.end(), [](const difference& x, const difference& y) {
-    return std::pair(x.since.ms, x.number) < std::pair(y.since.ms, y.number);
-  });
+  std::ranges::partial_sort(s.oldest, end, {}, [](const difference& d) { return std::pair(d.since.ms, d.number); });
   s.oldest.erase(end, s.oldest.end());
   return s;
 }
@@ -105,7 +103,7 @@ std::uint64_t book_sums::fingerprint(std::size_t place) const {
   return sum;
 }
 
-// What the sums are of: whoever counts other events, or on other sides, has to begin anew.
+// What the sums are of: a declaration that counts other events, or on other sides, has to begin anew.
 std::string book_sums::names() const {
   std::string all;
   for (const auto& b : declared_) {
@@ -129,8 +127,7 @@ std::string book_sums::encode() const {
       put_signed(out, of.right);
       put_signed(out, static_cast<std::uint64_t>(of.since_ms));
     }
-    wire::put_varint(out,
-                     static_cast<std::uint64_t>(std::count_if(b.groups.begin(), b.groups.end(), [](const auto& g) { return g.sum != 0; })));
+    wire::put_varint(out, static_cast<std::uint64_t>(std::ranges::count_if(b.groups, [](const auto& g) { return g.sum != 0; })));
     for (std::size_t i = 0; i < b.groups.size(); ++i) {
       if (b.groups[i].sum == 0) continue;
       wire::put_varint(out, i);

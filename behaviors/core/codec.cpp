@@ -66,39 +66,21 @@ scalar read_scalar(wire::reader& in, std::uint64_t kind) {
 
 // The scalar as the field wants it, or decode_error: bytes on a disk may have been written for another type.
 scalar fit(const field_spec& f, const scalar& s) {
-  const auto bad = [&] { return decode_error("field '" + std::string(f.name) + "' has another type on disk"); };
-  if (std::holds_alternative<std::monostate>(s)) {
-    if (!f.nullable) throw bad();
-    return s;
-  }
-  switch (f.kind) {
-    case field_kind::boolean:
-      if (const auto* i = std::get_if<std::int64_t>(&s)) return *i != 0;
-      throw bad();
-    case field_kind::decimal: {
-      const auto* bytes = std::get_if<std::string_view>(&s);
-      if (bytes == nullptr) throw bad();
+  if (f.nullable && std::holds_alternative<std::monostate>(s)) return s;
+  if (const auto* i = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::integer || f.kind == field_kind::time || f.kind == field_kind::date) return s;
+    if (f.kind == field_kind::literal && *i >= 0 && *i < std::ssize(f.literals)) return s;
+    if (f.kind == field_kind::boolean) return *i != 0;
+  } else if (const auto* bytes = std::get_if<std::string_view>(&s)) {
+    if (f.kind == field_kind::text) return s;
+    if (f.kind == field_kind::decimal) {
       wire::reader in(*bytes);
       const auto whole = wire::unzigzag(in.varint());
       const auto millionths = in.varint();
-      if (millionths >= millionths_end || !in.done()) throw bad();
-      return decimal{whole, static_cast<std::uint32_t>(millionths)};
+      if (millionths < millionths_end && in.done()) return decimal{whole, static_cast<std::uint32_t>(millionths)};
     }
-    case field_kind::text:
-      if (!std::holds_alternative<std::string_view>(s)) throw bad();
-      return s;
-    case field_kind::literal: {
-      const auto* i = std::get_if<std::int64_t>(&s);
-      if (i == nullptr || *i < 0 || static_cast<std::size_t>(*i) >= f.literals.size()) throw bad();
-      return s;
-    }
-    case field_kind::integer:
-    case field_kind::time:
-    case field_kind::date:
-      if (!std::holds_alternative<std::int64_t>(s)) throw bad();
-      return s;
   }
-  throw bad();
+  throw decode_error("field '" + std::string(f.name) + "' has another type on disk");
 }
 
 }  // namespace

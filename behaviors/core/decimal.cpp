@@ -1,7 +1,6 @@
 #include "behaviors/core/decimal.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <iterator>
 #include <limits>
@@ -20,11 +19,10 @@ constexpr int int128_digits = 38;                   // of any number that is bel
 constexpr std::size_t double_digits = 17;           // no double needs more to be told from its neighbours
 constexpr std::int64_t exponent_limit = 1'000'000;  // farther away than the longest text has digits
 
-bool is_digit(char c) noexcept { return c >= '0' && c <= '9'; }
+bool fits_64_bits(int128 v) { return v >= std::numeric_limits<std::int64_t>::min() && v <= std::numeric_limits<std::int64_t>::max(); }
 
 std::string_view take_digits(std::string_view& text) noexcept {
-  const auto end = std::find_if_not(text.begin(), text.end(), is_digit);
-  const auto digits = text.substr(0, static_cast<std::size_t>(end - text.begin()));
+  const auto digits = text.substr(0, text.find_first_not_of("0123456789"));
   text.remove_prefix(digits.size());
   return digits;
 }
@@ -34,15 +32,6 @@ struct parts {
   bool negative = false;
   std::string digits;
   std::int64_t exponent = 0;
-
-  void trim() {
-    const auto first = std::min(digits.find_first_not_of('0'), digits.size());
-    digits.erase(0, first);
-    while (!digits.empty() && digits.back() == '0') {
-      digits.pop_back();
-      ++exponent;
-    }
-  }
 };
 
 // Where it is too large to matter how large it is, `exponent_limit`.
@@ -61,16 +50,13 @@ bool split(std::string_view text, parts& out) {
   if (!out.negative) (void)take(text, '+');
   out.digits = take_digits(text);
   if (out.digits.empty()) return false;
-  std::size_t places = 0;
-  if (take(text, '.')) {
-    const auto fraction = take_digits(text);
-    if (fraction.empty()) return false;
-    out.digits.append(fraction);
-    places = fraction.size();
-  }
-  if (!take_exponent(text, out.exponent) || !text.empty()) return false;
-  out.exponent -= static_cast<std::int64_t>(places);
-  out.trim();
+  const bool has_point = take(text, '.');
+  const auto fraction = take_digits(text);
+  if ((has_point && fraction.empty()) || !take_exponent(text, out.exponent) || !text.empty()) return false;
+  out.digits.append(fraction);
+  out.exponent -= std::ssize(fraction);
+  out.digits.erase(0, out.digits.find_first_not_of('0'));
+  for (; out.digits.ends_with('0'); ++out.exponent) out.digits.pop_back();
   return true;
 }
 
@@ -109,12 +95,10 @@ bool to_decimal(int128 millionths, decimal& out) {
     rest += millionths_end;
     --whole;
   }
-  if (whole < std::numeric_limits<std::int64_t>::min() || whole > std::numeric_limits<std::int64_t>::max()) return false;
+  if (!fits_64_bits(whole)) return false;
   out = decimal(static_cast<std::int64_t>(whole), static_cast<std::uint32_t>(rest));
   return true;
 }
-
-int128 to_millionths(decimal d) { return static_cast<int128>(d.whole) * millionths_end + d.millionths; }
 
 }  // namespace
 
@@ -124,21 +108,18 @@ decimal operator*(decimal a, std::int64_t times) {
   const auto whole = static_cast<int128>(a.whole) * times;
   const auto parts_of_one = static_cast<int128>(a.millionths) * times;
   const auto carried = whole + parts_of_one / millionths_end;
-  const bool fits = carried >= std::numeric_limits<std::int64_t>::min() && carried <= std::numeric_limits<std::int64_t>::max();
-  if (!fits || !to_decimal(carried * millionths_end + parts_of_one % millionths_end, product))
+  if (!fits_64_bits(carried) || !to_decimal(carried * millionths_end + parts_of_one % millionths_end, product))
     throw std::overflow_error("a product of decimals is beyond 64 bits before the point");
   return product;
 }
 
 void append_text(std::string& out, decimal d) {
-  auto value = to_millionths(d);
+  auto value = static_cast<int128>(d.whole) * millionths_end + d.millionths;
   if (value < 0) {
     out.push_back('-');
     value = -value;
   }
-  char digits[24];
-  const auto whole = static_cast<std::uint64_t>(value / millionths_end);
-  out.append(digits, std::to_chars(std::begin(digits), std::end(digits), whole).ptr);
+  out.append(std::to_string(static_cast<std::uint64_t>(value / millionths_end)));
   auto fraction = std::to_string(static_cast<std::uint32_t>(value % millionths_end) + millionths_end);
   fraction.front() = '.';
   while (fraction.size() > 2 && fraction.back() == '0') fraction.pop_back();
@@ -160,19 +141,15 @@ numeral parse_whole(std::string_view text, std::int64_t& out) {
   if (!split(text, p)) return numeral::malformed;
   int128 v = 0;
   if (const auto found = scale(p, 0, v); found != numeral::ok) return found;
-  if (v < std::numeric_limits<std::int64_t>::min() || v > std::numeric_limits<std::int64_t>::max()) return numeral::out_of_range;
+  if (!fits_64_bits(v)) return numeral::out_of_range;
   out = static_cast<std::int64_t>(v);
   return numeral::ok;
 }
 
-inline namespace literals {
-
-decimal operator""_dec(const char* text) {
+decimal literals::operator""_dec(const char* text) {
   decimal d;
   if (parse_decimal(text, d) != numeral::ok) throw std::invalid_argument(std::string(text) + " is no decimal");
   return d;
 }
-
-}  // namespace literals
 
 }  // namespace crema

@@ -1,6 +1,7 @@
 // Money and other decimals: exact, to six places. Nothing between a caller's digits and the answer's goes through a binary fraction.
 //
-// Pure; any thread. Limits: 64 bits before the point, six places behind it. A product beyond that throws: who multiplies bounds his fields.
+// Pure; any thread. Limits: 64 bits before the point, six places behind it. A product beyond that throws: bound the fields that are
+// multiplied.
 #pragma once
 
 #include <compare>

@@ -1,9 +1,11 @@
 #include "behaviors/core/declaration.hpp"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <stdexcept>
 
+#include "behaviors/core/json.hpp"
 #include "behaviors/core/system_builder.hpp"
 #include "behaviors/core/text.hpp"
 
@@ -11,19 +13,20 @@ namespace crema {
 
 namespace {
 
-template <class Range>
-auto* find_by_type(Range& range, const record_type& type) {
-  const auto at = std::find_if(range.begin(), range.end(), [&](const auto& entry) { return entry.type == &type; });
-  return at == range.end() ? nullptr : &*at;
+// The first entry whose member is the key, or nullptr.
+template <auto Member, class Entry, class Key>
+const Entry* find_by(const std::vector<Entry>& all, const Key& key) noexcept {
+  for (const auto& entry : all)
+    if (entry.*Member == key) return &entry;
+  return nullptr;
 }
 
 [[noreturn]] void mistake(const std::string& text) { throw std::logic_error("system declaration: " + text); }
 
-}  // namespace
-
+// Empty: each grant is of something that can be done there.
 std::string mistake_in_grants(const resource_declaration& r) {
   const auto is_done_here = [&](std::string_view what) {
-    return what == "read" || std::any_of(r.verbs.begin(), r.verbs.end(), [&](const auto& v) { return name_of(v) == what; });
+    return what == "read" || std::ranges::any_of(r.verbs, [&](const auto& v) { return name_of(v) == what; });
   };
   for (const auto& g : r.grants) {
     if (g.own && *g.own >= r.row->fields.size()) return "a grant of '" + r.collection + "' names a member that is not in the field list";
@@ -33,28 +36,20 @@ std::string mistake_in_grants(const resource_declaration& r) {
   return {};
 }
 
-namespace {
-
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
   if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', as the number of each row is already");
   std::set<std::string> finders;
-  for (const auto& f : r.finders)
+  for (const auto& f : r.finders) {
     if (!finders.insert(f.name).second) mistake("'" + r.collection + "' has two finders called '" + f.name + "'");
-  for (const auto& f : r.finders)
+    const auto names = "finder '" + f.name + "' of '" + r.collection + "' names ";
     for (const auto at : f.fields)
-      if (at >= r.row->fields.size())
-        mistake("finder '" + f.name + "' of '" + r.collection + "' names a member that is not in the field list");
-  for (const auto& f : r.finders)
+      if (at >= r.row->fields.size()) mistake(names + "a member that is not in the field list");
     for (const auto literal : f.among)
-      if (static_cast<std::size_t>(literal) >= r.row->fields[f.fields.front()].literals.size())
-        mistake("finder '" + f.name + "' of '" + r.collection + "' names a literal that its field does not have");
+      if (literal >= std::ssize(r.row->fields[f.fields.front()].literals)) mistake(names + "a literal that its field does not have");
+  }
   if (const auto wrong = mistake_in_grants(r); !wrong.empty()) mistake(wrong);
 }
-
-}  // namespace
-
-namespace {
 
 // Two values that differ, of whatever kind the field is.
 scalar sample_of(const field_spec& f, bool other) {
@@ -80,12 +75,60 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
     return ordered_key(kept.get(state.get()));  // a text of it: the state goes
   };
   for (const auto& told : h.type->fields) {
-    const auto kept = std::find_if(c.state->fields.begin(), c.state->fields.end(), [&](const auto& f) { return f.name == told.name; });
+    const auto* kept = find_by<&field_spec::name>(c.state->fields, told.name);
     const auto one = sample_of(told, false), other = sample_of(told, true);
-    if (kept != c.state->fields.end() && one != other && after(*kept, told, one) == after(*kept, told, other))
+    if (kept != nullptr && one != other && after(*kept, told, one) == after(*kept, told, other))
       mistake("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
               "'; compose the state of the event, or take the field");
   }
+}
+
+void check_books(const system_declaration& system) {
+  std::set<std::string> names;
+  for (const auto& b : system.books) {
+    if (!names.insert(b.name).second) mistake("two books are called '" + b.name + "'");
+    std::set<std::pair<book_side, const record_type*>> counted;
+    std::set<const context_declaration*> on_the_left;
+    bool has_right = false;
+    for (const auto& e : b.entries) {
+      const auto* recorder = system.recorder_of(*e.event);
+      if (recorder == nullptr) mistake("nobody records '" + std::string(e.event->name) + "', which the book '" + b.name + "' counts");
+      if (!counted.emplace(e.side, e.event).second)
+        mistake("the book '" + b.name + "' counts '" + std::string(e.event->name) + "' twice on one side");
+      if (e.side == book_side::left) on_the_left.insert(recorder);
+      has_right = has_right || e.side == book_side::right;
+    }
+    if (on_the_left.empty() || !has_right) mistake("the book '" + b.name + "' needs events on its left and on its right side");
+    if (on_the_left.size() > 1) mistake("the left side of the book '" + b.name + "' mixes the numbers of several contexts");
+  }
+}
+
+template <class System, class Visit>
+void for_each_resource(System& system, Visit visit) {
+  for (auto& c : system.contexts)
+    if (c.resource) visit(*c.resource);
+  for (auto& v : system.views) visit(v.resource);
+}
+
+std::vector<grant_declaration> read_grants(const nlohmann::json& from, const resource_declaration& r) {
+  const auto wrong = [&](const std::string& why) { return std::invalid_argument("'" + r.collection + "': " + why); };
+  if (!from.is_array()) throw wrong("a list of grants is expected");
+  std::vector<grant_declaration> grants;
+  for (const auto& g : from) {
+    if (!g.is_object() || !g.contains("role") || !g["role"].is_string()) throw wrong("a grant has no role");
+    for (const auto& [name, ignored] : g.items())
+      if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
+    grant_declaration grant{g["role"], {}, {}};
+    if (!g.contains("may") || !g["may"].is_array()) throw wrong("what '" + grant.role + "' may is no list");
+    for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
+    if (const auto own = g.find("own"); own != g.end()) {
+      const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
+      if (field == nullptr) throw wrong("there is no field " + dump_json(*own));
+      grant.own = static_cast<std::size_t>(field - r.row->fields.data());
+    }
+    grants.push_back(std::move(grant));
+  }
+  return grants;
 }
 
 }  // namespace
@@ -96,8 +139,7 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
 
 finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
                                   std::vector<std::size_t> group_by) {
-  const auto at =
-      std::find_if(r.finders.begin(), r.finders.end(), [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
+  const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
   if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
   for (const auto& f : r.row->fields)
     if (f.kind != field_kind::integer && !f.nullable)
@@ -121,12 +163,11 @@ std::string_view name_of(const verb_declaration& v) noexcept {
 }
 
 const command_handler* context_declaration::handler_of(const record_type& command) const noexcept {
-  return find_by_type(commands, command);
+  return find_by<&command_handler::type>(commands, &command);
 }
 
 const ask_declaration* context_declaration::ask_of(const record_type& command) const noexcept {
-  const auto at = std::find_if(asks.begin(), asks.end(), [&](const auto& a) { return a.command == &command; });
-  return at == asks.end() ? nullptr : &*at;
+  return find_by<&ask_declaration::command>(asks, &command);
 }
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {
@@ -136,18 +177,16 @@ std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const v
   return key_of ? std::optional(shard_of(crema::home_of(key_of(command)), shards)) : std::nullopt;
 }
 
-const event_handler* context_declaration::evolver_of(const record_type& event) const noexcept { return find_by_type(events, event); }
+const event_handler* context_declaration::evolver_of(const record_type& event) const noexcept {
+  return find_by<&event_handler::type>(events, &event);
+}
 
 const projection_declaration* view_declaration::projection_of(const record_type& event) const noexcept {
-  for (const auto& p : projections)
-    if (p.event == &event) return &p;
-  return nullptr;
+  return find_by<&projection_declaration::event>(projections, &event);
 }
 
 const context_declaration* system_declaration::find_context(std::string_view context_name) const noexcept {
-  for (const auto& c : contexts)
-    if (c.name == context_name) return &c;
-  return nullptr;
+  return find_by<&context_declaration::name>(contexts, context_name);
 }
 
 const context_declaration& system_declaration::context_named(std::string_view context_name) const {
@@ -189,98 +228,95 @@ void system_declaration::check() const {
   std::set<std::string> names, collections;
   for (const auto& c : contexts) {
     if (!names.insert(c.name).second) mistake("two contexts are called '" + c.name + "'");
-    if (c.resource) {
-      check_resource(*c.resource, collections);
-      for (const auto& v : c.resource->verbs)
-        if (c.key_of && v.on != verb::create)
-          mistake("'" + c.name + "' is found by a key, so it cannot offer '" + std::string(v.command->name) + "' under a number");
-      for (const auto& v : c.resource->verbs)
-        if (c.handler_of(*v.command) == nullptr)
-          mistake("'" + c.name + "' offers '" + std::string(v.command->name) + "' but does not handle it");
+    if (!c.resource) continue;
+    check_resource(*c.resource, collections);
+    for (const auto& v : c.resource->verbs) {
+      const std::string command(v.command->name);
+      if (c.key_of && v.on != verb::create)
+        mistake("'" + c.name + "' is found by a key, so it cannot offer '" + command + "' under a number");
+      if (c.handler_of(*v.command) == nullptr) mistake("'" + c.name + "' offers '" + command + "' but does not handle it");
     }
   }
   for (const auto& v : views) check_resource(v.resource, collections);
 
   std::set<std::string_view> types;
-  for (const auto* t : all_types())
+  for (const auto* t : all_types()) {
     if (!types.insert(t->name).second) mistake("two types are called '" + std::string(t->name) + "'");
-
-  for (const auto* t : all_types())
     for (const auto& f : t->fields)
-      if (std::any_of(f.name.begin(), f.name.end(), [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
+      if (std::ranges::any_of(f.name, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
         mistake("a member of '" + std::string(t->name) + "' has a quote, a backslash or a control character in its name");
-
-  std::set<const record_type*> foldable;
+  }
   for (const auto& c : contexts)
-    for (const auto& h : c.events) {
-      foldable.insert(h.type);
-      check_evolve(c, h);
-    }
+    for (const auto& h : c.events) check_evolve(c, h);
+
   const auto recorded = [&](const record_type* event, const std::string& by) {
-    if (!foldable.contains(event)) mistake("nobody records '" + std::string(event->name) + "', which " + by + " waits for");
+    if (recorder_of(*event) == nullptr) mistake("nobody records '" + std::string(event->name) + "', which " + by + " waits for");
   };
   for (const auto& p : policies) recorded(p.event, "a policy");
   for (const auto& n : notifications) recorded(n.event, "a notification");
   for (const auto& v : views)
     for (const auto& p : v.projections) recorded(p.event, "the view '" + v.name + "'");
 
+  const auto handled = [&](const record_type* command, const std::string& when) {
+    if (receiver_of(*command) == nullptr) mistake("nobody handles '" + std::string(command->name) + "', " + when);
+  };
   for (const auto& c : contexts)
-    for (const auto& a : c.asks)
-      if (receiver_of(*a.command) == nullptr)
-        mistake("nobody handles '" + std::string(a.command->name) + "', which '" + c.name + "' asks for");
-
-  for (const auto& p : policies)
-    if (receiver_of(*p.command) == nullptr)
-      mistake("nobody handles '" + std::string(p.command->name) + "', told whenever '" + std::string(p.event->name) + "'");
-  check_books();
+    for (const auto& a : c.asks) handled(a.command, "which '" + c.name + "' asks for");
+  for (const auto& p : policies) handled(p.command, "told whenever '" + std::string(p.event->name) + "'");
+  check_books(*this);
 }
 
-// Who is told by the sender's own number lives with the sender.
+// A receiver that is told by the sender's own number lives with the sender.
 bool system_declaration::may_be_told_from_afar(const context_declaration& receiver) const noexcept {
   return std::any_of(policies.begin(), policies.end(),
                      [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || receiver.key_of != nullptr); });
 }
 
-// Whoever is asked by his number carries that of his asker, or of what his asker lives with: the test of each system shows it.
+// A partner that is asked by number has that of its asker, or of what its asker lives with: the test of each system shows it.
 std::string system_declaration::why_not_in_shards() const {
   for (const auto& c : contexts)
     for (const auto& a : c.asks) {
       const auto& asked = *receiver_of(*a.command);
       if (a.only_reads || !asked.key_of || asked.home_of) continue;
       return "'" + c.name + "' asks '" + asked.name +
-             "', which is found by a key and may live in another shard; say which part of the key both " + "have in common: .placed_by<" +
+             "', which is found by a key and may live in another shard; say which part of the key both have in common: .placed_by<" +
              std::string(a.command->name) + ">(…) in the declaration of '" + asked.name + "'";
     }
   return {};
 }
 
-void system_declaration::check_books() const {
-  std::set<std::string> names;
-  for (const auto& b : books) {
-    if (!names.insert(b.name).second) mistake("two books are called '" + b.name + "'");
-    std::set<std::pair<book_side, const record_type*>> counted;
-    std::set<const context_declaration*> on_the_left;
-    bool has_right = false;
-    for (const auto& e : b.entries) {
-      const auto* recorder = recorder_of(*e.event);
-      if (recorder == nullptr) mistake("nobody records '" + std::string(e.event->name) + "', which the book '" + b.name + "' counts");
-      if (!counted.emplace(e.side, e.event).second)
-        mistake("the book '" + b.name + "' counts '" + std::string(e.event->name) + "' twice on one side");
-      if (e.side == book_side::left) on_the_left.insert(recorder);
-      has_right = has_right || e.side == book_side::right;
+nlohmann::json permissions_of(const system_declaration& system) {
+  using nlohmann::json;
+  json all = json::object();
+  for_each_resource(system, [&](const resource_declaration& r) {
+    auto& grants = all[r.collection] = json::array();
+    for (const auto& g : r.grants) {
+      json grant{{"role", g.role}, {"may", g.may}};
+      if (g.own) grant["own"] = r.row->fields[*g.own].name;
+      grants.push_back(std::move(grant));
     }
-    if (on_the_left.empty() || !has_right) mistake("the book '" + b.name + "' needs events on its left and on its right side");
-    if (on_the_left.size() > 1) mistake("the left side of the book '" + b.name + "' mixes the numbers of several contexts");
-  }
+  });
+  return all;
+}
+
+void set_permissions(system_declaration& system, const std::string& text) {
+  auto wanted = json_or_discarded(text);
+  if (!wanted.is_object()) throw std::invalid_argument("it is no JSON object of collections");
+  for_each_resource(system, [&](resource_declaration& r) {
+    const auto found = wanted.find(r.collection);
+    if (found == wanted.end()) return;
+    r.grants = read_grants(*found, r);
+    if (const auto wrong = mistake_in_grants(r); !wrong.empty()) throw std::invalid_argument(wrong);
+    wanted.erase(found);
+  });
+  if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);
 }
 
 context_declaration& system_builder::add_context(std::string name) {
-  context_declaration c;
-  c.name = std::move(name);
-  c.index = static_cast<std::uint16_t>(system_.contexts.size());
-  c.bulkhead = c.name;
-  system_.contexts.push_back(std::move(c));
-  return system_.contexts.back();
+  auto& c = system_.contexts.emplace_back();
+  c.bulkhead = c.name = std::move(name);
+  c.index = static_cast<std::uint16_t>(system_.contexts.size() - 1);
+  return c;
 }
 
 system_declaration system_builder::build() && {

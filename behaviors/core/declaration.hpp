@@ -4,11 +4,10 @@
 // Built once at start (system_builder.hpp), checked by `check()`, immutable afterwards: any thread may read it.
 #pragma once
 
-#include <algorithm>
 #include <concepts>
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -98,18 +97,15 @@ struct resource_declaration {
   std::string collection;  ///< "orders"
   std::string singular;    ///< "order"
   const record_type* row = nullptr;
-  std::vector<verb_declaration> verbs;  ///< empty: read only
-  std::vector<finder_declaration> finders;
-  std::vector<grant_declaration> grants;
+  std::vector<verb_declaration> verbs{};  ///< empty: read only
+  std::vector<finder_declaration> finders{};
+  std::vector<grant_declaration> grants{};
 };
-
-/// Empty: each grant is of something that can be done there.
-std::string mistake_in_grants(const resource_declaration& r);
 
 /// A command that the deciders of a context ask others for.
 struct ask_declaration {
   const record_type* command = nullptr;
-  bool only_reads = false;  ///< whom it asks records nothing
+  bool only_reads = false;  ///< the partner records nothing
 };
 
 struct context_declaration {
@@ -142,8 +138,8 @@ struct policy_declaration {
   const record_type* command = nullptr;
   std::uint16_t receiver = 0;                                       ///< index of the context that handles `command`
   std::function<value(const void* event, const event_meta&)> make;  ///< an empty value: nothing to tell
-  std::function<std::optional<std::uint64_t>(const void* event, const event_meta&)>
-      to;  ///< by default the sender's number, or the receiver's key
+  /// Empty: to the sender's number, or by the receiver's key.
+  std::function<std::optional<std::uint64_t>(const void* event, const event_meta&)> to;
 };
 
 /// A message to a person. Delivered at least once, with a stable id.
@@ -157,7 +153,7 @@ struct notification {
   std::string status{};
   std::string language{};  ///< of the text (BCP 47)
   std::string email{};
-  static std::vector<field_spec> fields() {
+  static field_list fields() {
     return {field<&notification::to>("to").is_personal(),
             field<&notification::text>("text").length(0, 4096).is_personal(),
             field<&notification::about>("about").hide(),
@@ -251,19 +247,19 @@ enum class book_side : std::uint8_t { left, right };
 struct book_entry {
   const record_type* event = nullptr;
   book_side side = book_side::left;
-  std::function<std::int64_t(const void* event)> amount;   ///< below zero: taken away
-  std::function<std::uint64_t(const void* event)> number;  ///< empty: that of the aggregate which recorded the event
+  std::function<std::int64_t(const void* event)> amount{};   ///< below zero: taken away
+  std::function<std::uint64_t(const void* event)> number{};  ///< empty: that of the aggregate which recorded the event
 };
 
 /// What must agree in a system, in double entry. Events add amounts to its left and to its right side, or take them away, under the number
 /// of an aggregate. Where every saga has ended, both sides are equal for each number. Every event counts as it is recorded, also that of a
 /// step which is undone later: what undoes it takes the amount away again.
 struct book_declaration {
-  std::string name;           ///< "payments"; unique in the system
-  std::string says;           ///< what must hold, in one sentence
-  std::string left, right;    ///< what is on each side: "orders"
-  std::uint16_t context = 0;  ///< whose numbers it goes by: that which records the events of the left side
-  std::vector<book_entry> entries;
+  std::string name;             ///< "payments"; unique in the system
+  std::string says;             ///< what must hold, in one sentence
+  std::string left{}, right{};  ///< what is on each side: "orders"
+  std::uint16_t context = 0;    ///< whose numbers it goes by: that which records the events of the left side
+  std::vector<book_entry> entries{};
 };
 
 class system_declaration {
@@ -276,7 +272,7 @@ class system_declaration {
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
   std::vector<std::pair<std::string, bool>> event_marks;  ///< members that every object of the event feed carries besides
-  text_formats formats;                                   ///< set by who serves or restores the system
+  text_formats formats;                                   ///< set by the command that serves or restores the system
 
   const context_declaration* find_context(std::string_view context_name) const noexcept;
   /// Throws std::logic_error where there is none: a mistake in the declaration.
@@ -295,9 +291,12 @@ class system_declaration {
   bool may_be_told_from_afar(const context_declaration& receiver) const noexcept;
   /// Why the system cannot live in several shards, with the line that would mend it. Empty: it can.
   std::string why_not_in_shards() const;
-
- private:
-  void check_books() const;
 };
+
+/// Each collection with its grants: {"orders": [{"role": "customer", "own": "phoneNumber", "may": ["read", "create"]}]}.
+nlohmann::json permissions_of(const system_declaration& system);
+/// The same, read from an operator's text (docs/access.md): a collection that is named has these grants only, the others stay as they
+/// are. Throws std::invalid_argument, which names the collection and what is wrong.
+void set_permissions(system_declaration& system, const std::string& text);
 
 }  // namespace crema

@@ -43,15 +43,15 @@ class other_nodes {
 
   /// The actors run on another node, or on none.
   virtual bool lead() const = 0;
-  /// This node knows who leads.
+  /// This node knows which one leads.
   virtual bool has_leader() const { return true; }
   /// `done` is called once, on any thread. Refused: nobody leads, or the answer was lost, and whether it was carried out is not known.
   virtual void ask_leader(const node_request& asked, node_answers done) = 0;
-  /// Of all others that can be reached. Who does not answer in time is left out.
+  /// Of all others that can be reached. A node that does not answer in time is left out.
   virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) = 0;
 
   using handler = std::function<void(node_request, std::function<void(node_answer)> done)>;
-  /// Who answers what other nodes ask of this one; it must not block. {}: nobody any more, once this returns.
+  /// Sets what answers the requests of other nodes; it must not block. {}: nothing any more, once this returns.
   virtual void answer_by(handler h) = 0;
 };
 
@@ -125,7 +125,7 @@ class front_door {
   virtual bool may_lag() const noexcept { return false; }
   /// Calls `go`, on any thread, once queries see everything that was acknowledged before this call; or says why that cannot be known.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) { go(std::nullopt); }
-  /// The same for who reads nothing but what belongs to this number.
+  /// The same for a caller that reads nothing but what belongs to this number.
   virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
     await_linearizable(std::move(go));
   }
@@ -146,7 +146,7 @@ class front_door {
   /// The one of these where an aggregate lives; or this one.
   virtual front_door& home_of(std::uint16_t /*context*/, std::uint64_t /*id*/) { return *this; }
 
-  // ---- query: committed rows only. Throws query_refused, but for events(): who asks for the next page goes on
+  // ---- query: committed rows only. Throws query_refused, but for events(): the query for the next page goes on
   virtual std::optional<stored_row> get(collection_ref from, std::uint64_t id) const = 0;
   /// Rejected (invalid) where sorting would have to look at more rows than the limit allows.
   virtual result<page> list(collection_ref from, const page_request& request) const = 0;

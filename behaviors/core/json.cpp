@@ -34,41 +34,29 @@ broken_down break_down(timestamp t) {
 }
 
 // Appends `v` with leading zeros.
-[[gnu::always_inline]] inline void put_digits(text_appender& out, unsigned v, unsigned width) {
+[[gnu::always_inline]] inline text_appender& put_digits(text_appender& out, unsigned v, unsigned width) {
   for (char* const first = out.extend(width); width > 0; v /= 10) first[--width] = static_cast<char>('0' + v % 10);
+  return out;
 }
 
 void put_iso(text_appender& out, timestamp t, time_form form) {
   const auto b = break_down(t);
-  put_digits(out, b.year, 4);
-  out.push_back('-');
-  put_digits(out, b.month, 2);
-  out.push_back('-');
-  put_digits(out, b.day, 2);
-  out.push_back('T');
-  put_digits(out, b.hour, 2);
-  out.push_back(':');
-  put_digits(out, b.minute, 2);
-  out.push_back(':');
-  put_digits(out, b.second, 2);
-  out.push_back('.');
-  put_digits(out, b.ms, 3);
-  out.append(form == time_form::rfc3339 ? "Z" : "+0000");
+  put_digits(out, b.year, 4).push_back('-');
+  put_digits(out, b.month, 2).push_back('-');
+  put_digits(out, b.day, 2).push_back('T');
+  put_digits(out, b.hour, 2).push_back(':');
+  put_digits(out, b.minute, 2).push_back(':');
+  put_digits(out, b.second, 2).push_back('.');
+  put_digits(out, b.ms, 3).append(form == time_form::rfc3339 ? "Z" : "+0000");
 }
 
 void put_date(text_appender& out, std::int64_t yyyymmdd) {
-  if (yyyymmdd <= 0 || yyyymmdd > 99991231) {
-    out.append("null");
-    return;
-  }
+  if (yyyymmdd <= 0 || yyyymmdd > 99991231) return (void)out.append("null");
   const auto v = static_cast<unsigned>(yyyymmdd);
   out.push_back('"');
-  put_digits(out, v / 10000, 4);
-  out.push_back('-');
-  put_digits(out, v / 100 % 100, 2);
-  out.push_back('-');
-  put_digits(out, v % 100, 2);
-  out.push_back('"');
+  put_digits(out, v / 10000, 4).push_back('-');
+  put_digits(out, v / 100 % 100, 2).push_back('-');
+  put_digits(out, v % 100, 2).push_back('"');
 }
 
 [[gnu::noinline]] void put_escaped(std::string& out, char c) {
@@ -109,8 +97,7 @@ void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_f
     if (f.kind == field_kind::time) {
       out.push_back('"');
       put_iso(out, timestamp{*i}, times);
-      out.push_back('"');
-      return;
+      return out.push_back('"');
     }
     const auto at = static_cast<std::size_t>(*i);
     if (at < f.literals.size()) return put_text(out, f.literals[at]);
@@ -124,6 +111,16 @@ void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_f
   } else {
     out.append("null");
   }
+}
+
+// The text that `put` appends.
+template <class Put>
+std::string text_by(Put put) {
+  std::string text;
+  text_appender out(text);
+  put(out);
+  out.flush();
+  return text;
 }
 
 // Takes a fixed number of digits off the front.
@@ -155,8 +152,7 @@ bool take_zone(std::string_view& text, int& minutes_east) {
   if (take(text, 'Z')) return true;
   const bool west = take(text, '-');
   int hours = 0, minutes = 0;
-  if (!west && !take(text, '+')) return false;
-  if (!take_digits(text, 2, hours)) return false;
+  if (!(west || take(text, '+')) || !take_digits(text, 2, hours)) return false;
   take(text, ':');
   if (!take_digits(text, 2, minutes) || hours > 23 || minutes > 59) return false;
   minutes_east = (west ? -1 : 1) * (hours * 60 + minutes);
@@ -168,40 +164,24 @@ bool take_zone(std::string_view& text, int& minutes_east) {
 std::string to_text(const field_spec& f, const void* object, time_form times) {
   const auto s = f.get(object);
   if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
-  std::string json;
-  text_appender out(json);
-  put_scalar(out, f, s, times);
-  out.flush();
+  const auto json = text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
   if (json == "null") return {};
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
 }
 
 std::string to_iso_text(timestamp t, time_form form) {
-  std::string text;
-  text_appender out(text);
-  put_iso(out, t, form);
-  out.flush();
-  return text;
+  return text_by([&](text_appender& out) { put_iso(out, t, form); });
 }
 
 std::string to_compact_text(timestamp t) {
-  const auto b = break_down(t);
-  std::string text;
-  text_appender out(text);
-  put_digits(out, b.year, 4);
-  for (const auto part : {b.month, b.day, b.hour, b.minute, b.second}) put_digits(out, part, 2);
-  out.flush();
-  return text;
+  return text_by([b = break_down(t)](text_appender& out) {
+    put_digits(out, b.year, 4);
+    for (const auto part : {b.month, b.day, b.hour, b.minute, b.second}) put_digits(out, part, 2);
+  });
 }
 
 std::string to_month_text(timestamp t) {
-  const auto b = break_down(t);
-  std::string text;
-  text_appender out(text);
-  put_digits(out, b.year, 4);
-  put_digits(out, b.month, 2);
-  out.flush();
-  return text;
+  return text_by([b = break_down(t)](text_appender& out) { put_digits(out, b.year * 100 + b.month, 6); });
 }
 
 calendar_date day_of(timestamp t) {

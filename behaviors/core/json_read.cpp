@@ -1,4 +1,4 @@
-// JSON and texts to records, and the JSON Schema of a record. What comes in here comes from a caller and is not trusted:
+// Texts to JSON documents, both to records, and the JSON Schema of a record. What comes in here comes from a caller and is not trusted:
 // every mistake is a rejection whose sentence names the field and the fix, none throws.
 // Pure functions: any thread. Limits: names longer than nearest_length_max get no suggestion.
 #include <algorithm>
@@ -20,9 +20,14 @@ namespace {
 
 using json = nlohmann::json;
 
+constexpr auto lowest = std::numeric_limits<std::int64_t>::min();
+constexpr auto highest = std::numeric_limits<std::int64_t>::max();
+// Bounds the square cost of the edit distance.
+constexpr std::size_t nearest_length_max = 64;
+
 // ---- text to a document
 
-rejection malformed(std::string why, std::string field = {}) { return {rejection_kind::malformed, std::move(why), std::move(field), 0}; }
+rejection malformed(std::string why, std::string field = {}) { return {rejection_kind::malformed, std::move(why), std::move(field)}; }
 
 // Each callback returns false, with `fault_` set, to stop the parser.
 class document : public nlohmann::json_sax<json> {
@@ -56,26 +61,19 @@ class document : public nlohmann::json_sax<json> {
   rejection& fault() { return *fault_; }
 
  private:
+  // Returns where it stays: an array grows only while none of its items is open.
+  json& place(json v) {
+    if (open_.empty()) return root_ = std::move(v);
+    if (open_.back()->is_array()) return open_.back()->emplace_back(std::move(v));
+    return *member_ = std::move(v);
+  }
   bool add(json v) {
     place(std::move(v));
     return true;
   }
-  // Where it stays: an array grows only while none of its items is open.
-  json* place(json v) {
-    if (open_.empty()) {
-      root_ = std::move(v);
-      return &root_;
-    }
-    if (open_.back()->is_array()) {
-      open_.back()->push_back(std::move(v));
-      return &open_.back()->back();
-    }
-    *member_ = std::move(v);
-    return member_;
-  }
   bool open(json empty) {
     if (open_.size() >= depth_max_) return stop(malformed("The body is nested more than " + std::to_string(depth_max_) + " deep."));
-    open_.push_back(place(std::move(empty)));
+    open_.push_back(&place(std::move(empty)));
     return true;
   }
   bool close() {
@@ -94,41 +92,11 @@ class document : public nlohmann::json_sax<json> {
   std::optional<rejection> fault_;
 };
 
-}  // namespace
-
-result<json> parse_json(std::string_view text, std::size_t depth_max) {
-  document made(depth_max);
-  if (!json::sax_parse(text.begin(), text.end(), &made)) return std::move(made.fault());
-  return std::move(made.root());
-}
-
-std::string_view number_text(const json& j) {
-  if (!j.is_binary()) return {};
-  const auto& bytes = j.get_binary();
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
-json json_or_discarded(std::string_view text) { return json::parse(text.begin(), text.end(), nullptr, false); }
-json json_or_throw(std::string_view text) { return json::parse(text.begin(), text.end()); }
-
-std::string dump_json(const json& document, int indent) { return document.dump(indent, ' ', false, json::error_handler_t::replace); }
-std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
-
-namespace {
-
-constexpr auto lowest = std::numeric_limits<std::int64_t>::min();
-constexpr auto highest = std::numeric_limits<std::int64_t>::max();
-// Bounds the square cost of the edit distance.
-constexpr std::size_t nearest_length_max = 64;
-
 // ---- sentences
 
 std::string listed(const std::vector<std::string_view>& names) {
   std::string text;
-  for (const auto n : names) {
-    if (!text.empty()) text += ", ";
-    text += in_quotes(n);
-  }
+  for (const auto n : names) text += (text.empty() ? "" : ", ") + in_quotes(n);
   return text;
 }
 
@@ -146,12 +114,10 @@ std::string wanted(const field_spec& f) {
   return "a value";
 }
 
-rejection misread(const field_spec& f) {
-  return {rejection_kind::malformed, "Field " + in_quotes(f.name) + " must be " + wanted(f) + ".", std::string(f.name), 0};
-}
-
+std::string must(const field_spec& f, const std::string& rule) { return "Field " + in_quotes(f.name) + " must " + rule; }
+rejection misread(const field_spec& f) { return malformed(must(f, "be " + wanted(f) + "."), std::string(f.name)); }
 rejection unacceptable(const field_spec& f, const std::string& rule) {
-  return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " must " + rule + ".");
+  return rejection::invalid(std::string(f.name), must(f, rule + "."));
 }
 
 std::string limit_text(const field_spec& f, std::int64_t limit) {
@@ -178,11 +144,8 @@ rejection wrong_length(const field_spec& f, std::size_t length) {
 
 rejection unknown_literal(const field_spec& f, std::string_view text) {
   const auto near = nearest(text, f.literals);
-  auto rule = "be " + wanted(f);
-  if (!near.empty()) rule += "; did you mean " + in_quotes(near) + "?";
-  auto why = unacceptable(f, rule);
-  if (!near.empty()) why.detail.pop_back();  // the sentence ends with its question mark
-  return why;
+  if (near.empty()) return unacceptable(f, "be " + wanted(f));
+  return rejection::invalid(std::string(f.name), must(f, "be " + wanted(f) + "; did you mean " + in_quotes(near) + "?"));
 }
 
 rejection unknown_field(const record_type& type, std::string_view name) {
@@ -215,13 +178,9 @@ bool parse_plain(std::string_view text, std::int64_t& out) {
 result<scalar> read_integer(const field_spec& f, std::string_view text) {
   std::int64_t v = 0;
   if (parse_plain(text, v)) return scalar(v);
-  switch (parse_whole(text, v)) {
-    case numeral::ok: return scalar(v);
-    case numeral::out_of_range: return out_of_range(f);
-    case numeral::malformed:
-    case numeral::too_fine: break;
-  }
-  return misread(f);
+  const auto found = parse_whole(text, v);
+  if (found == numeral::ok) return scalar(v);
+  return found == numeral::out_of_range ? out_of_range(f) : misread(f);
 }
 
 result<scalar> read_decimal(const field_spec& f, std::string_view text) {
@@ -262,17 +221,15 @@ result<scalar> read_literal(const field_spec& f, std::string_view text) {
 }
 
 result<scalar> read_text(const field_spec& f, std::string_view text) {
-  if (!is_utf8(text)) return rejection{rejection_kind::malformed, "Field " + in_quotes(f.name) + " must be UTF-8.", std::string(f.name), 0};
+  if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
   if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
-  if (std::any_of(text.begin(), text.end(), is_control))
-    return unacceptable(f, "not contain control characters other than tab and newline");
+  if (std::ranges::any_of(text, is_control)) return unacceptable(f, "not contain control characters other than tab and newline");
   return scalar(text);
 }
 
 result<scalar> read_boolean(const field_spec& f, std::string_view text) {
-  if (text == "true") return scalar(true);
-  if (text == "false") return scalar(false);
-  return misread(f);
+  if (text != "true" && text != "false") return misread(f);
+  return scalar(text == "true");
 }
 
 // A JSON value in the form that the field wants. `scratch` holds the text of a number where the result views it.
@@ -337,38 +294,6 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return d[a.size()][b.size()];
 }
 
-}  // namespace
-
-std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known) {
-  if (name.empty() || name.size() > nearest_length_max) return {};
-  std::string_view best;
-  std::size_t best_distance = std::max<std::size_t>(1, name.size() / 3) + 1;  // beyond a third of its letters it is another word
-  for (const auto candidate : known) {
-    if (candidate.empty() || candidate.size() > nearest_length_max) continue;
-    const auto distance = edit_distance(name, candidate);
-    if (distance < best_distance && distance < candidate.size()) {
-      best = candidate;
-      best_distance = distance;
-    }
-  }
-  return best;
-}
-
-result<scalar> from_text(const field_spec& f, std::string_view text) {
-  switch (f.kind) {
-    case field_kind::integer: return read_integer(f, text);
-    case field_kind::decimal: return read_decimal(f, text);
-    case field_kind::boolean: return read_boolean(f, text);
-    case field_kind::text: return read_text(f, text);
-    case field_kind::time: return read_time(f, text);
-    case field_kind::date: return read_date(f, text);
-    case field_kind::literal: return read_literal(f, text);
-  }
-  return misread(f);
-}
-
-namespace {
-
 // What is sent back as it was read, field by field.
 class sent_back {
  public:
@@ -400,7 +325,7 @@ class sent_back {
 };
 
 result<value> read_fields(const record_type& type, sent_back& back, const json& object, const std::vector<std::string_view>& ignored) {
-  if (!object.is_object()) return rejection{rejection_kind::malformed, "The body must be a JSON object.", {}, 0};
+  if (!object.is_object()) return malformed("The body must be a JSON object.");
   auto made = type.make();
   std::vector<bool> sent(type.fields.size());
   for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
@@ -411,22 +336,18 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
       if (read_only == nullptr) return unknown_field(type, name);
       if (j.is_null()) continue;
       if (auto why = back.add(*read_only, j)) return std::move(*why);
-      continue;
-    }
-    if (j.is_null() && f->omittable) {
+    } else if (!j.is_null()) {
+      const auto at = static_cast<std::size_t>(f - type.fields.data());
+      if (sent[at]) return unacceptable(*f, "be sent once, under one of its names");
+      if (auto why = set_field(*f, made.get(), j)) return std::move(*why);
+      sent[at] = true;
+    } else if (f->omittable) {
       const auto* read = back.shown(name);
       if (read == nullptr || !read->nullable) return unacceptable(*f, "not be null here; leave it out to keep what there is");
       (void)back.add(*read, j);
-      continue;
+    } else if (f->nullable) {  // for any other field, null is the same as not sent
+      f->set(made.get(), scalar{});
     }
-    if (j.is_null()) {  // for a field that cannot be null: the same as not sent
-      if (f->nullable) f->set(made.get(), scalar{});
-      continue;
-    }
-    const auto at = static_cast<std::size_t>(f - type.fields.data());
-    if (sent[at]) return unacceptable(*f, "be sent once, under one of its names");
-    if (auto why = set_field(*f, made.get(), j)) return std::move(*why);
-    sent[at] = true;
   }
   for (std::size_t i = 0; i < sent.size(); ++i) {
     const auto& f = type.fields[i];
@@ -437,6 +358,52 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
 }
 
 }  // namespace
+
+result<json> parse_json(std::string_view text, std::size_t depth_max) {
+  document made(depth_max);
+  if (!json::sax_parse(text.begin(), text.end(), &made)) return std::move(made.fault());
+  return std::move(made.root());
+}
+
+std::string_view number_text(const json& j) {
+  if (!j.is_binary()) return {};
+  const auto& bytes = j.get_binary();
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+json json_or_discarded(std::string_view text) { return json::parse(text.begin(), text.end(), nullptr, false); }
+json json_or_throw(std::string_view text) { return json::parse(text.begin(), text.end()); }
+
+std::string dump_json(const json& document, int indent) { return document.dump(indent, ' ', false, json::error_handler_t::replace); }
+std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
+
+std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known) {
+  if (name.empty() || name.size() > nearest_length_max) return {};
+  std::string_view best;
+  std::size_t best_distance = std::max<std::size_t>(1, name.size() / 3) + 1;  // beyond a third of its letters it is another word
+  for (const auto candidate : known) {
+    if (candidate.empty() || candidate.size() > nearest_length_max) continue;
+    const auto distance = edit_distance(name, candidate);
+    if (distance < best_distance && distance < candidate.size()) {
+      best = candidate;
+      best_distance = distance;
+    }
+  }
+  return best;
+}
+
+result<scalar> from_text(const field_spec& f, std::string_view text) {
+  switch (f.kind) {
+    case field_kind::integer: return read_integer(f, text);
+    case field_kind::decimal: return read_decimal(f, text);
+    case field_kind::boolean: return read_boolean(f, text);
+    case field_kind::text: return read_text(f, text);
+    case field_kind::time: return read_time(f, text);
+    case field_kind::date: return read_date(f, text);
+    case field_kind::literal: return read_literal(f, text);
+  }
+  return misread(f);
+}
 
 result<value> read_record(const record_type& type, const json& object, const std::vector<std::string_view>& ignored) {
   sent_back none(nullptr);

@@ -2,7 +2,8 @@
 // commit.
 //
 // Each aggregate has a home, a number, and lives in the shard `home mod shards`. Of one with a number of its own that is the number, which
-// is dealt so that it says where the aggregate was placed. Where a new one is placed, and one that is found by a key, its context declares.
+// is allocated so that it says where the aggregate was placed. Where a new one is placed, and one that is found by a key, its context
+// declares.
 #pragma once
 
 #include <concepts>

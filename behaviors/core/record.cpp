@@ -1,5 +1,7 @@
 #include "behaviors/core/record.hpp"
 
+#include <algorithm>
+
 namespace crema {
 
 record_type::record_type(const record_traits& traits) : record_traits(traits), fields(list_fields()), defaults(make()) {}
@@ -8,7 +10,7 @@ std::shared_ptr<void> record_type::own(void* object) const { return {object, des
 
 const field_spec* record_type::find(std::string_view field_name) const noexcept {
   for (const auto& f : fields)
-    if (f.name == field_name || std::find(f.aliases.begin(), f.aliases.end(), field_name) != f.aliases.end()) return &f;
+    if (f.name == field_name || std::ranges::find(f.aliases, field_name) != f.aliases.end()) return &f;
   return nullptr;
 }
 

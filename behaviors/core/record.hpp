@@ -33,6 +33,8 @@
 
 namespace crema {
 
+// ---- fields
+
 /// A point in time: milliseconds since 1970-01-01T00:00:00Z.
 struct timestamp {
   std::int64_t ms = 0;
@@ -98,56 +100,29 @@ struct field_spec {
   /// The scalar's alternative matches `kind`; monostate only if nullable.
   void set(void* object, const scalar& value) const { write(static_cast<std::byte*>(object) + offset, value); }
 
-  field_spec&& at_least(std::int64_t v) && {
-    min = v;
-    return std::move(*this);
-  }
-  field_spec&& at_most(std::int64_t v) && {
-    max = v;
-    return std::move(*this);
-  }
-  field_spec&& length(std::size_t shortest, std::size_t longest) && {
-    min_length = shortest;
-    max_length = longest;
-    return std::move(*this);
-  }
-  field_spec&& must() && {
-    required = true;
-    return std::move(*this);
-  }
-  field_spec&& hide() && {
-    hidden = true;
-    return std::move(*this);
-  }
-  field_spec&& is_personal() && {
-    personal = true;
-    return std::move(*this);
-  }
-  field_spec&& is_a(text_format f) && {
-    format = f;
-    return std::move(*this);
-  }
-  field_spec&& may_be_left_out() && {
-    omittable = true;
-    return std::move(*this);
-  }
+  field_spec&& at_least(std::int64_t v) && { return with(min, v); }
+  field_spec&& at_most(std::int64_t v) && { return with(max, v); }
+  field_spec&& length(std::size_t shortest, std::size_t longest) && { return with(min_length, shortest).with(max_length, longest); }
+  field_spec&& must() && { return with(required, true); }
+  field_spec&& hide() && { return with(hidden, true); }
+  field_spec&& is_personal() && { return with(personal, true); }
+  field_spec&& is_a(text_format f) && { return with(format, f); }
+  field_spec&& may_be_left_out() && { return with(omittable, true); }
+  field_spec&& such_as(std::string_view json_text) && { return with(example, json_text); }
+  field_spec&& means(std::string_view text) && { return with(meaning, text); }
   /// For what must not get in as it was sent: a card number is cut to what may be seen before anything else has it.
   field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
-    keep = f;
-    keep_rule = rule;
-    keep_form = form;
-    return std::move(*this);
+    return with(keep, f).with(keep_rule, rule).with(keep_form, form);
   }
   field_spec&& alias(std::string_view other) && {
     aliases.push_back(other);
     return std::move(*this);
   }
-  field_spec&& such_as(std::string_view json_text) && {
-    example = json_text;
-    return std::move(*this);
-  }
-  field_spec&& means(std::string_view text) && {
-    meaning = text;
+
+ private:
+  template <class T>
+  field_spec&& with(T& member, T v) {
+    member = v;
     return std::move(*this);
   }
 };
@@ -158,73 +133,73 @@ using field_list = std::vector<field_spec>;
 namespace detail {
 
 template <class T>
-struct unwrap {
-  using type = T;
-  static constexpr bool optional = false;
-};
+inline constexpr bool is_optional = false;
 template <class T>
-struct unwrap<std::optional<T>> {
-  using type = T;
-  static constexpr bool optional = true;
-};
+inline constexpr bool is_optional<std::optional<T>> = true;
 
 template <class T>
-struct member_of;
-template <class Class, class T>
-struct member_of<T Class::*> {
-  using object = Class;
-  using value = T;
-};
-
-template <class T>
-constexpr field_kind kind_of() {
-  if constexpr (std::is_same_v<T, bool>)
-    return field_kind::boolean;
-  else if constexpr (std::is_enum_v<T>)
-    return field_kind::literal;
-  else if constexpr (std::is_integral_v<T>)
-    return field_kind::integer;
-  else if constexpr (std::is_same_v<T, decimal>)
-    return field_kind::decimal;
-  else if constexpr (std::is_same_v<T, std::string>)
-    return field_kind::text;
-  else if constexpr (std::is_same_v<T, timestamp>)
-    return field_kind::time;
-  else {
+void describe_type(field_spec& spec) {
+  if constexpr (is_optional<T>) {
+    spec.nullable = true;
+    describe_type<typename T::value_type>(spec);
+  } else if constexpr (std::is_same_v<T, bool>) {
+    spec.kind = field_kind::boolean;
+  } else if constexpr (std::is_enum_v<T>) {
+    spec.kind = field_kind::literal;
+    spec.literals.assign(literals_of<T>.begin(), literals_of<T>.end());
+  } else if constexpr (std::is_integral_v<T>) {  // what the member cannot hold is out of range, not cut off
+    spec.kind = field_kind::integer;
+    spec.min = static_cast<std::int64_t>(std::numeric_limits<T>::lowest());
+    if constexpr (std::is_signed_v<T> || sizeof(T) < sizeof(std::int64_t)) spec.max = std::numeric_limits<T>::max();
+  } else if constexpr (std::is_same_v<T, decimal>) {
+    spec.kind = field_kind::decimal;
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    spec.kind = field_kind::text;
+  } else if constexpr (std::is_same_v<T, timestamp>) {
+    spec.kind = field_kind::time;
+  } else {
     static_assert(std::is_same_v<T, calendar_date>,
                   "a field is an integer, decimal, bool, enum, std::string, timestamp, calendar_date or an optional of one");
-    return field_kind::date;
+    spec.kind = field_kind::date;
   }
 }
 
 template <class T>
-scalar to_scalar(const T& v) {
-  if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
+scalar read_member(const void* member) {
+  const auto& v = *static_cast<const T*>(member);
+  if constexpr (is_optional<T>)
+    return v ? read_member<typename T::value_type>(&*v) : scalar{};
+  else if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
     return v;
-  else if constexpr (std::is_enum_v<T> || std::is_integral_v<T>)
-    return static_cast<std::int64_t>(v);
   else if constexpr (std::is_same_v<T, std::string>)
     return std::string_view(v);
   else if constexpr (std::is_same_v<T, timestamp>)
     return v.ms;
+  else if constexpr (std::is_same_v<T, calendar_date>)
+    return std::int64_t{v.yyyymmdd};
   else
-    return static_cast<std::int64_t>(v.yyyymmdd);
+    return static_cast<std::int64_t>(v);
 }
 
 template <class T>
 T from_scalar(const scalar& s) {
-  if constexpr (std::is_same_v<T, bool>)
-    return std::get<bool>(s);
-  else if constexpr (std::is_enum_v<T> || std::is_integral_v<T>)
-    return static_cast<T>(std::get<std::int64_t>(s));
-  else if constexpr (std::is_same_v<T, decimal>)
-    return std::get<decimal>(s);
+  if constexpr (is_optional<T>)
+    return std::holds_alternative<std::monostate>(s) ? T() : T(from_scalar<typename T::value_type>(s));
+  else if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
+    return std::get<T>(s);
   else if constexpr (std::is_same_v<T, std::string>)
     return std::string(std::get<std::string_view>(s));
+  else if constexpr (std::is_same_v<T, calendar_date>)
+    return {static_cast<std::int32_t>(std::get<std::int64_t>(s))};
   else if constexpr (std::is_same_v<T, timestamp>)
-    return timestamp{std::get<std::int64_t>(s)};
+    return {std::get<std::int64_t>(s)};
   else
-    return calendar_date{static_cast<std::int32_t>(std::get<std::int64_t>(s))};
+    return static_cast<T>(std::get<std::int64_t>(s));
+}
+
+template <class T>
+void write_member(void* member, const scalar& s) {
+  *static_cast<T*>(member) = from_scalar<T>(s);
 }
 
 /// How far a part lies behind the beginning of its object. (offsetof knows no base classes.)
@@ -232,21 +207,16 @@ inline std::size_t offset_in(const void* object, const void* part) noexcept {
   return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
 }
 
-template <class T>
-scalar read_member(const void* member) {
-  const auto& v = *static_cast<const T*>(member);
-  if constexpr (unwrap<T>::optional)
-    return v ? to_scalar(*v) : scalar{};
-  else
-    return to_scalar(v);
-}
-
-template <class T>
-void write_member(void* member, const scalar& s) {
-  auto& v = *static_cast<T*>(member);
-  if constexpr (unwrap<T>::optional)
-    if (std::holds_alternative<std::monostate>(s)) return v.reset();
-  v = from_scalar<typename unwrap<T>::type>(s);
+template <class Object, class T>
+field_spec describe_member(std::string_view name, T Object::*member) {
+  const Object probe{};
+  field_spec spec;
+  spec.name = name;
+  spec.offset = offset_in(&probe, &(probe.*member));
+  spec.read = &read_member<T>;
+  spec.write = &write_member<T>;
+  describe_type<T>(spec);
+  return spec;
 }
 
 }  // namespace detail
@@ -254,32 +224,16 @@ void write_member(void* member, const scalar& s) {
 /// Describes the member `Member`, named `name` in JSON. Limits are added by the chained calls of field_spec.
 template <auto Member>
 field_spec field(std::string_view name) {
-  using object = typename detail::member_of<decltype(Member)>::object;
-  using outer = typename detail::member_of<decltype(Member)>::value;
-  using inner = typename detail::unwrap<outer>::type;
-
-  field_spec spec;
-  spec.name = name;
-  spec.kind = detail::kind_of<inner>();
-  spec.nullable = detail::unwrap<outer>::optional;
-  if constexpr (std::is_integral_v<inner> && !std::is_same_v<inner, bool> && !std::is_same_v<inner, std::int64_t>) {
-    // What the member cannot hold is out of range, not cut off.
-    if constexpr (std::is_signed_v<inner> || sizeof(inner) < sizeof(std::int64_t)) spec.max = std::numeric_limits<inner>::max();
-    spec.min = static_cast<std::int64_t>(std::numeric_limits<inner>::lowest());
-  }
-  if constexpr (std::is_enum_v<inner>) spec.literals.assign(literals_of<inner>.begin(), literals_of<inner>.end());
-  const object probe{};
-  spec.offset = detail::offset_in(&probe, &(probe.*Member));
-  spec.read = &detail::read_member<outer>;
-  spec.write = &detail::write_member<outer>;
-  return spec;
+  return detail::describe_member(name, Member);
 }
+
+// ---- records, as the runtime carries them
 
 /// What a struct must offer to be a command, event, state or row.
 template <class T>
 concept record = requires {
   { T::type_name } -> std::convertible_to<std::string_view>;  // FROZEN once a release has written it
-  { T::fields() } -> std::same_as<std::vector<field_spec>>;
+  { T::fields() } -> std::same_as<field_list>;
 };
 
 /// All that is compiled for each type. A shared pointer of its own would be a hundred functions more.
@@ -295,7 +249,7 @@ struct record_traits {
 struct record_type : record_traits {
   explicit record_type(const record_traits& traits);
 
-  std::vector<field_spec> fields;
+  field_list fields;
   std::shared_ptr<const void> defaults;  ///< what make() gives
 
   std::shared_ptr<void> make() const { return copy(nullptr); }
@@ -363,6 +317,8 @@ struct as_read {
 };
 /// The first field that `present`, of the same type, has otherwise; nullptr where there is none.
 const field_spec* changed_since(const as_read& sent, const void* present);
+
+// ---- records, as they are written
 
 namespace detail {
 

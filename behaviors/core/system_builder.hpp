@@ -18,9 +18,6 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
   const Row probe{};
   return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
 }
-inline std::int64_t position_of_literal(const field_spec& f, std::string_view literal) {
-  return std::find(f.literals.begin(), f.literals.end(), literal) - f.literals.begin();  // likewise
-}
 finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
 }  // namespace detail
 
@@ -46,17 +43,17 @@ class resource_builder {
   /// Equality on a status that is one of these: "the open ones".
   template <class Member>
   Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
-    finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}, false, false};
-    for (const auto literal : literals) f.among.push_back(detail::position_of_literal(type_of<Row>().fields.at(f.fields.front()), literal));
+    finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}};
+    const auto& all = type_of<Row>().fields.at(f.fields.front()).literals;
+    for (const auto literal : literals) f.among.push_back(std::ranges::find(all, literal) - all.begin());  // check() reports an unknown one
     return add(std::move(f));
   }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
   template <class... Member>
   Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
-    return add(
-        detail::sum_of(static_cast<Self&>(*this).resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
+    return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
   }
-  /// Whoever has the role may do this to every row.
+  /// A person with this role may do this to every row.
   Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }
   /// … to rows whose member is the person's own.
   template <class Member>
@@ -65,15 +62,14 @@ class resource_builder {
   }
 
  private:
+  Self& builder() { return static_cast<Self&>(*this); }
   Self& add(finder_declaration f) {
-    auto& self = static_cast<Self&>(*this);
-    self.resource().finders.push_back(std::move(f));
-    return self;
+    builder().resource().finders.push_back(std::move(f));
+    return builder();
   }
   Self& grant(grant_declaration g) {
-    auto& self = static_cast<Self&>(*this);
-    self.resource().grants.push_back(std::move(g));
-    return self;
+    builder().resource().grants.push_back(std::move(g));
+    return builder();
   }
 };
 
@@ -85,11 +81,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Commands that decide(const State&, const Command&, const given&) takes.
   template <record... Command>
   context_builder& handles() {
-    (self().commands.push_back({&type_of<Command>(),
-                                [](const void* s, const void* c, const given& g) -> result<outcome> {
-                                  return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
-                                }}),
-     ...);
+    (self().commands.push_back({&type_of<Command>(), &decide_erased<Command>}), ...);
     return *this;
   }
   /// Events that evolve(State&, const Event&) folds.
@@ -167,6 +159,10 @@ class context_builder : public resource_builder<State, context_builder<State>> {
 
  private:
   context_declaration& self() { return system_->contexts[at_]; }
+  template <record Command>
+  static result<outcome> decide_erased(const void* s, const void* c, const given& g) {
+    return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
+  }
   template <record Event>
   static event_handler handler_of() {
     event_handler h{&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
@@ -259,14 +255,11 @@ class policy_builder {
   /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
   template <record Command, class Make>
   policy_builder& tell(Make make) {
-    policy_declaration p;
-    p.event = &type_of<Event>();
-    p.command = &type_of<Command>();
-    p.make = [make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
+    const auto make_value = [make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
       auto c = make(e, m);
       return c ? value::of(std::move(*c)) : value{};
     };
-    system_->policies.push_back(std::move(p));  // the receiver is resolved by system_builder::build
+    system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, make_value, {}});  // build() finds the receiver
     return *this;
   }
   /// The command just told goes to the aggregate of this number; by default to the sender's own, or the one that its key finds.
@@ -280,11 +273,8 @@ class policy_builder {
   /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
   template <class Make>
   policy_builder& notify(std::string_view context, Make make) {
-    notification_declaration n;
-    n.event = &type_of<Event>();
-    n.context = system_->context_named(context).index;
-    n.make = only_where_it_applies<notification>(std::move(make));
-    system_->notifications.push_back(std::move(n));
+    const auto index = system_->context_named(context).index;
+    system_->notifications.push_back({&type_of<Event>(), index, only_where_it_applies<notification>(std::move(make))});
     return *this;
   }
 
@@ -392,13 +382,10 @@ class book_builder {
   }
   template <record Event, class Counted, class Number>
   void add_event(book_side side, std::int64_t sign, Counted amount, Number number) {
-    book_entry e;
-    e.event = &type_of<Event>();
-    e.side = side;
+    auto& e = self().entries.emplace_back(book_entry{&type_of<Event>(), side});
     e.amount = [=](const void* event) { return sign * static_cast<std::int64_t>(std::invoke(amount, *static_cast<const Event*>(event))); };
     if constexpr (!std::is_null_pointer_v<Number>)
       e.number = [=](const void* event) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(event))); };
-    self().entries.push_back(std::move(e));
   }
 
   std::vector<book_declaration>* books_;
@@ -417,21 +404,18 @@ class system_builder {
     c.state = &type_of<State>();
     if constexpr (requires(const State& s) { archived(s); })
       c.archived = [](const void* s) { return archived(*static_cast<const State*>(s)); };
-    c.resource = resource_declaration{std::move(collection), std::move(singular), c.state, {}, {}, {}};
-    return {system_, system_.contexts.size() - 1};
+    c.resource = resource_declaration{std::move(collection), std::move(singular), c.state};
+    return {system_, c.index};
   }
   /// A context that owns views and notifications only.
   void context(std::string name) { add_context(std::move(name)); }
 
   template <record Row>
   view_builder<Row> view(std::string_view context, std::string singular, std::string collection) {
-    view_declaration v;
-    v.name = singular;
-    v.index = static_cast<std::uint16_t>(system_.views.size());
-    v.context = system_.context_named(context).index;
-    v.resource = resource_declaration{std::move(collection), std::move(singular), &type_of<Row>(), {}, {}, {}};
-    system_.views.push_back(std::move(v));
-    return {system_, system_.views.size() - 1};
+    const auto index = static_cast<std::uint16_t>(system_.views.size());
+    const resource_declaration shown{std::move(collection), singular, &type_of<Row>()};
+    system_.views.push_back({std::move(singular), index, system_.context_named(context).index, shown, {}});
+    return {system_, index};
   }
   template <record Event>
   policy_builder<Event> whenever() {
@@ -440,10 +424,7 @@ class system_builder {
 
   /// What must agree (book_declaration). `says` is for people: one sentence, true whenever nothing is under way.
   book_builder<detail::each_is_one> book(std::string name, std::string says) {
-    book_declaration b;
-    b.name = std::move(name);
-    b.says = std::move(says);
-    system_.books.push_back(std::move(b));
+    system_.books.push_back({std::move(name), std::move(says)});
     return {system_.books, system_.books.size() - 1, {}};
   }
 

@@ -23,12 +23,6 @@ unsigned following(unsigned char lead, unsigned char second) noexcept {
 
 bool is_kept(char32_t c, std::string_view kept) noexcept { return c < 0x80 && kept.find(static_cast<char>(c)) != std::string_view::npos; }
 
-constexpr std::string_view hex_digits = "0123456789abcdef";
-
-void put_hex(std::string& out, char32_t v, unsigned digits) {
-  for (; digits > 0; --digits) out.push_back(hex_digits[v >> (4U * (digits - 1)) & 15U]);
-}
-
 }  // namespace
 
 char32_t take_character(std::string_view text, std::size_t& at) noexcept {
@@ -53,8 +47,7 @@ bool is_acting(char32_t c) noexcept {
 }
 
 void append_written_out(std::string& out, char32_t acting) {
-  out.append("\\u");
-  put_hex(out, acting, 4);
+  append_hex(out.append("\\u"), std::string{static_cast<char>(acting >> 8U), static_cast<char>(acting)});
 }
 
 std::string_view trimmed(std::string_view text) noexcept {
@@ -64,6 +57,7 @@ std::string_view trimmed(std::string_view text) noexcept {
 
 void write_hex(char* to, std::string_view bytes) noexcept {
   static constexpr auto pairs = [] {
+    constexpr std::string_view hex_digits = "0123456789abcdef";
     std::array<std::array<char, 2>, 256> all{};
     for (std::size_t b = 0; b < all.size(); ++b) all[b] = {hex_digits[b >> 4U], hex_digits[b & 15U]};
     return all;
@@ -79,9 +73,8 @@ void append_hex(std::string& out, std::string_view bytes) {
 }
 
 std::string to_hex(std::string_view bytes) {
-  std::string out;
-  out.reserve(2 * bytes.size());
-  append_hex(out, bytes);
+  std::string out(2 * bytes.size(), '0');
+  write_hex(out.data(), bytes);
   return out;
 }
 
@@ -125,8 +118,7 @@ std::string visible(std::string_view text, std::string_view kept) {
     const auto begin = at;
     const auto c = take_character(text, at);
     if (c == no_character) {
-      out.append("\\x");
-      put_hex(out, static_cast<unsigned char>(text[begin]), 2);
+      append_hex(out.append("\\x"), text.substr(begin, 1));
     } else if (is_acting(c) && !is_kept(c, kept)) {
       append_written_out(out, c);
     } else {

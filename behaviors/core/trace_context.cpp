@@ -28,10 +28,6 @@ bool read_hex(std::string_view text, std::span<std::uint8_t> out) {
   return true;
 }
 
-bool all_zero(std::span<const std::uint8_t> id) {
-  return std::all_of(id.begin(), id.end(), [](std::uint8_t b) { return b == 0; });
-}
-
 // Version 00 has exactly four parts; a later one may go on after a dash; ff is forbidden.
 bool length_fits(std::uint8_t version, std::string_view header) {
   if (version == 0xFF) return false;
@@ -82,11 +78,12 @@ std::string to_traceparent(const trace_context& t) { return std::string(tracepar
 std::optional<trace_context> parse_traceparent(std::string_view header) {
   if (header.size() < traceparent_text::length || header[2] != '-' || header[35] != '-' || header[52] != '-') return std::nullopt;
   std::array<std::uint8_t, 1> version{}, flags{};
+  const trace_context none;
   trace_context t;
   if (!read_hex(header, version) || !read_hex(header.substr(3), t.trace_id) || !read_hex(header.substr(36), t.span_id) ||
       !read_hex(header.substr(53), flags))
     return std::nullopt;
-  if (!length_fits(version[0], header) || all_zero(t.trace_id) || all_zero(t.span_id)) return std::nullopt;
+  if (!length_fits(version[0], header) || t.trace_id == none.trace_id || t.span_id == none.span_id) return std::nullopt;
   t.sampled = (flags[0] & 1U) != 0;
   return t;
 }

@@ -23,10 +23,7 @@ std::int64_t take_number(std::string_view& text) {
 std::vector<stay> read_stays(std::string_view text, calendar_date today = {}) {
   std::vector<stay> all;
   while (!text.empty()) {
-    stay one;
-    one.from = take_number(text);
-    one.to = take_number(text);
-    one.booking = take_number(text);
+    const stay one{take_number(text), take_number(text), take_number(text)};  // braces evaluate from left to right
     if (one.to >= today.yyyymmdd) all.push_back(one);
   }
   return all;

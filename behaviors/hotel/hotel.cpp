@@ -32,11 +32,10 @@ auto tell_host(std::string text) { return tell("host", &host_id::host_id, std::m
 
 system_declaration hotel() {
   system_builder s("hotel");
-  s.setting({"requireRoom", false, "Whether only a registered room can be booked. A removed one never can.", 0, 0});
+  s.setting({"requireRoom", false, "Whether only a registered room can be booked. A removed one never can."});
   s.setting({"rejectOverlaps", true,
              "Whether a stay that overlaps another one in the same room is refused, unless it is over. Stays booked while this is off are "
-             "not looked at.",
-             0, 0});
+             "not looked at."});
   s.setting({"alarm.prefix", std::string("Hello"), "How each notification to guest and host begins.", 1, 100});
 
   // Their order numbers them on disk: FROZEN, append only.

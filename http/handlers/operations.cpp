@@ -2,8 +2,8 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/declaration.hpp"
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/permissions.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/other_nodes.hpp"
 #include "http/handlers/permissions.hpp"

@@ -141,8 +141,8 @@ void drop_limits(json& part) {
 void let_answers_grow(json& document) {
   std::set<std::string> sent;
   for (const auto& item : document["paths"])
-    for (const auto& method : item)
-      if (method.is_object() && method.contains("requestBody")) collect_references(method["requestBody"], sent);
+    for (const auto& operation : item)
+      if (operation.is_object() && operation.contains("requestBody")) collect_references(operation["requestBody"], sent);
   for (std::size_t before = 0; before != sent.size();) {
     before = sent.size();
     for (const auto& name : std::set<std::string>(sent)) collect_references(document.at(json::json_pointer(name.substr(1))), sent);
@@ -162,9 +162,9 @@ void ask_for_rfc3339(json& document) {
     content.erase(type);
   };
   for (auto& [path, item] : document["paths"].items()) {
-    for (auto& method : item) {
-      if (!method.is_object()) continue;  // the path's parameters
-      for (auto& response : method["responses"]) {
+    for (auto& operation : item) {
+      if (!operation.is_object()) continue;  // the path's parameters
+      for (auto& response : operation["responses"]) {
         if (!response.contains("content")) continue;
         auto& content = response["content"];
         const bool plain_rows = content.contains("application/hal+json") || path.find("/search/") != std::string::npos;
