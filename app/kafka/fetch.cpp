@@ -80,7 +80,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
   void start() {
     const auto is_beyond = [this](const fetched_partition& p) { return p.why == error::none && p.offset > end_of(p); };
     if (events_.is_indexed() && std::none_of(wanted_.begin(), wanted_.end(), is_beyond)) return wait();
-    events_.await_current([this, self = shared_from_this(), is_beyond](bool is_current) {
+    events_.await_linearizable([this, self = shared_from_this(), is_beyond](bool is_current) {
       if (!is_current) return send_elsewhere();
       for (auto& p : wanted_)
         if (is_beyond(p)) p.why = error::offset_out_of_range;
@@ -104,12 +104,11 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
   // A node that is cut off sees no events either. Its readers must not wait there for ever.
   void wait() {
     const auto wait_ms = std::min(r_->body["max_wait_ms"].get<std::int64_t>(), events_.settings().wait_ms_max);
-    const auto go_on = [this, self = shared_from_this()](bool has_events) {
+    const auto has_enough = [this] { return is_ready(); };
+    events_.await(wait_ms, has_enough, [this, self = shared_from_this()](bool has_events) {
       if (has_events) return read();
-      events_.await_current([this, self](bool is_current) { is_current ? read() : send_elsewhere(); });
-    };
-    events_.await(
-        wait_ms, [this] { return is_ready(); }, go_on);
+      events_.await_linearizable([this, self](bool is_current) { is_current ? read() : send_elsewhere(); });
+    });
   }
 
   void send_elsewhere() {
@@ -183,7 +182,7 @@ void fetch(const request_ptr& r) {
 }
 
 void list_offsets(const request_ptr& r) {
-  r->at.events.await_current([r](bool is_current) {
+  r->at.events.await_linearizable([r](bool is_current) {
     tree topics;
     seen_partitions seen;
     for (const auto& t : r->body["topics"]) {

@@ -1,4 +1,4 @@
-// Kafka's requests about groups, as calls of the coordinator (http/feed/coordinator.hpp).
+// Kafka's requests about groups, as calls of the coordinator (http/feed/group.hpp).
 #include <strings.h>
 
 #include <algorithm>
@@ -15,14 +15,7 @@ using feed::group_error;
 
 constexpr const char* consumer = "consumer";  // the only type of group
 
-bool may_read_all(const request& r, const std::vector<std::string>& names) {
-  return std::all_of(names.begin(), names.end(), [&](const std::string& name) {
-    const auto* const t = r.at.events.topics().find(name);
-    return t == nullptr || may_read(r, *t);
-  });
-}
-
-// Who joins a group, or removes a member, can keep events from the others. So it takes the right to read all that they read.
+// A client that joins a group, or removes a member, can keep events from the others. So it must be allowed all that they read.
 bool may_use(const request& r, const feed::consumer_group* g) {
   bool reads_any = false;
   for (const auto& t : r.at.events.topics().all()) {
@@ -91,7 +84,11 @@ group_error read_member(const request& r, feed::member& m) {
     for (const auto& name : (*subscribed)["topics"]) topics.insert(name.get<std::string>());
   }
   m.topics.assign(topics.begin(), topics.end());
-  if (may_read_all(r, m.topics)) return group_error::none;
+  const auto is_allowed = [&](const std::string& name) {
+    const auto* const t = r.at.events.topics().find(name);
+    return t == nullptr || may_read(r, *t);
+  };
+  if (std::ranges::all_of(m.topics, is_allowed)) return group_error::none;
   note_refusal(r, 403, {});
   return group_error::group_authorization_failed;
 }

@@ -19,9 +19,12 @@ struct sockets : std::enable_shared_from_this<sockets> {
       : http_server(beside),
         shared{settings, events, beside.systems.people(), beside.audit.get(), http::wall_clock},
         open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka's clients")) {}
-  void listen();
   void accept();
-  void run();
+  void run() {
+    while (!io.stopped()) try {
+        io.run();
+      } catch (const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }
+  }
   void warn(const std::shared_ptr<client>& of, const std::string& why) {
     shared.events.post([this, of, why] { request(shared, of, nullptr).warn(why); });
   }
@@ -103,7 +106,7 @@ class connection : public std::enable_shared_from_this<connection> {
     fill(0, &connection::read_request);
   }
 
-  // Who is not let in yet has only a token to send, as in the headers of HTTP.
+  // A client that is not let in yet has only a token to send, as in the headers of HTTP.
   void read_request() {
     const auto size = read_big_endian(bytes_);
     if (size > (is_let_in_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))
@@ -147,17 +150,6 @@ class connection : public std::enable_shared_from_this<connection> {
   bool is_waiting_ = false;  // for an answer
 };
 
-void sockets::listen() try {
-  const auto& s = shared.settings;
-  const auto [host, port] = http::host_and_port(s.listen);
-  acceptor = decltype(acceptor)(io.get_executor(), http::tcp::endpoint(net::ip::make_address(host), port));
-  const auto bound = s.listen.substr(0, s.listen.rfind(':') + 1) + std::to_string(acceptor.local_endpoint().port());
-  shared.events.set_kafka_address(s.advertise.empty() ? bound : s.advertise);
-} catch (const boost::system::system_error& e) {
-  throw std::runtime_error("cannot listen on " + shared.settings.listen + ": " + e.code().message() +
-                           "; set kafka.listen to a numeric address of this machine and a free port");
-}
-
 void sockets::accept() {
   if (!acceptor.is_open()) return;
   acceptor.async_accept([this](const error_code& ec, http::tcp_socket socket) {
@@ -171,16 +163,19 @@ void sockets::accept() {
   });
 }
 
-void sockets::run() {
-  while (!io.stopped()) try {
-      io.run();
-    } catch (const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }
-}
-
 listener::listener(const listener_settings& settings, feed::event_feed& events, const http::server& beside, telemetry::metrics& metrics)
     : sockets_(std::make_shared<sockets>(settings, events, beside.shared(), metrics)) {
   require_address_space();
-  sockets_->listen();
+  try {
+    const auto [host, port] = http::host_and_port(settings.listen);
+    auto& acceptor = sockets_->acceptor;
+    acceptor = {sockets_->io.get_executor(), http::tcp::endpoint(net::ip::make_address(host), port)};
+    const auto bound = settings.listen.substr(0, settings.listen.rfind(':') + 1) + std::to_string(acceptor.local_endpoint().port());
+    events.set_kafka_address(settings.advertise.empty() ? bound : settings.advertise);
+  } catch (const boost::system::system_error& e) {
+    throw std::runtime_error("cannot listen on " + settings.listen + ": " + e.code().message() +
+                             "; set kafka.listen to a numeric address of this machine and a free port");
+  }
 }
 
 listener::~listener() {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "app/kafka/settings.hpp"
-#include "http/feed/shard_index.hpp"
+#include "http/feed/topics.hpp"
 
 namespace crema::kafka {
 

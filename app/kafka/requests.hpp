@@ -5,16 +5,36 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "app/kafka/codec.hpp"
 #include "app/kafka/settings.hpp"
+#include "behaviors/core/result.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/feed/event_feed.hpp"
 #include "http/identity/audit_log.hpp"
 
 namespace crema::kafka {
+
+/// A message, by the crate kafka-protocol (codec/). Fields have Kafka's names in snake case; codec/src/messages.rs lists them. A text of
+/// such a tree may be any bytes, so it is never printed as JSON.
+using tree = nlohmann::json;
+
+/// Of up to four bytes, the highest first.
+std::uint32_t read_big_endian(std::string_view bytes) noexcept;
+
+enum class message_kind : std::uint8_t { request, subscription, assignment };
+/// A request comes without its size, and gets the `client_id` of its header. `entries_max`: of all its lists together.
+result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entries_max);
+/// Bytes that the crate has made: the answer to a fetch is too large to be copied once more.
+struct encoded_frame {
+  std::shared_ptr<const char> data;
+  std::size_t size = 0;
+};
+/// Throws std::runtime_error, which says what to do, where the process may not reserve the address space that decode() can ask for.
+void require_address_space();
 
 /// Kafka's names and numbers; those of groups are feed::group_error.
 enum class error : std::int16_t {
@@ -33,9 +53,6 @@ enum class error : std::int16_t {
   sasl_authentication_failed = 58,
   fetch_session_id_not_found = 70,
 };
-
-inline constexpr const char* writing_is_refused =
-    "Crema's topics can only be read: events come from commands, so send yours by HTTP (see /openapi.json).";
 
 /// What all connections share.
 struct broker {
@@ -103,7 +120,6 @@ void handle(const request_ptr& r, std::string_view frame);
 /// Empty for null.
 std::string text_at(const tree& in, const char* name);
 
-// access.cpp
 /// Sets `who`. False: the client has to prove who it is, and has not.
 bool identify(request& r);
 bool may_read(const request& r, const feed::topic& t);
@@ -117,12 +133,6 @@ struct named_topic {
 };
 /// If it is there, and the client may read it.
 named_topic find_topic(const request& r, const std::string& name);
-void sasl_handshake(const request_ptr& r);
-void sasl_authenticate(const request_ptr& r);
-
-// brokers.cpp
-void metadata(const request_ptr& r);
-void find_coordinator(const request_ptr& r);
 
 // fetch.cpp
 void fetch(const request_ptr& r);

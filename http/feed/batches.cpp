@@ -148,7 +148,7 @@ std::optional<receipt> parse_receipt(std::string_view text, const topic_list& to
 }
 
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done) {
-  from.await_current([&from, wanted, done](bool is_current) {
+  from.await_linearizable([&from, wanted, done](bool is_current) {
     if (!is_current) return done(rejection_of(group_error::coordinator_not_available));
     const auto has_answer = [&from, wanted] {
       const auto g = open_for_http(from, wanted.group_name);
@@ -173,11 +173,11 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     if (r.next <= committed) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };
-  r.next <= at.end_of(*r.of, r.partition) ? commit(true) : at.await_current(commit);
+  r.next <= at.end_of(*r.of, r.partition) ? commit(true) : at.await_linearizable(commit);
 }
 
 void report_groups(event_feed& of, std::size_t system, const std::function<void(result<json>)>& done) {
-  of.await_current([&of, system, done](bool is_current) {
+  of.await_linearizable([&of, system, done](bool is_current) {
     if (!is_current || !of.groups().is_active(of.now_ms())) return done(rejection_of(group_error::not_coordinator));
     done(report_all(of, system));
   });

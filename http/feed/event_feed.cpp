@@ -185,7 +185,7 @@ void event_feed::wake_waiters(bool all) {
 }
 
 // A cluster serves one system.
-void event_feed::await_current(std::function<void(bool)> done) {
+void event_feed::await_linearizable(std::function<void(bool)> done) {
   auto& door = *systems_.front().door;
   if (!door.may_lag()) return await_counted(std::move(done));
   door.await_linearizable([this, to = mailbox_, done = std::move(done)](const std::optional<rejection>& why) {

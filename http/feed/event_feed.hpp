@@ -5,7 +5,9 @@
 // needs a lock. The thread begins with the first task: a node that nobody asks for a topic or a group does nothing for them.
 #pragma once
 
+#include <algorithm>
 #include <condition_variable>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -15,11 +17,38 @@
 
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
-#include "http/feed/coordinator.hpp"
-#include "http/feed/pace.hpp"
-#include "http/feed/shard_index.hpp"
+#include "http/feed/group.hpp"
+#include "http/feed/settings.hpp"
+#include "http/feed/topics.hpp"
 
 namespace crema::feed {
+
+// How long the feed pauses between two counts of new events. Each answer costs the node and its reader some time, however few events it
+// has. So the pause is longer while orders need the cores.
+//
+// Pure: times are passed in.
+class pace {
+ public:
+  /// The settings outlive it.
+  pace(const feed_settings& settings, std::int64_t cores) : settings_(settings), cores_(cores) {}
+
+  /// `used_ms`: the processor time of the whole process so far. What it has used since the last call decides until the next one.
+  void note(std::int64_t now_ms, std::int64_t used_ms) noexcept {
+    is_busy_ = 2 * (used_ms - used_ms_) > cores_ * (now_ms - noted_ms_);
+    noted_ms_ = now_ms;
+    used_ms_ = used_ms;
+  }
+  /// `is_urgent`: a request cannot go on before the next count, whether that finds events for it or not.
+  std::int64_t pause_ms(bool is_urgent) const noexcept {
+    return std::max(settings_.linger_ms, is_busy_ && !is_urgent ? settings_.busy_linger_ms : 0);
+  }
+
+ private:
+  const feed_settings& settings_;
+  const std::int64_t cores_;
+  std::int64_t noted_ms_ = 0, used_ms_ = 0;
+  bool is_busy_ = false;
+};
 
 /// All of it outlives event_feed::stop().
 struct system_source {
@@ -66,7 +95,7 @@ class event_feed {
   bool is_indexed() const noexcept { return is_indexed_; }
   /// `done(true)` once the indexes have every event that any node acknowledged before this call. False: no majority can be reached, or
   /// counting takes long; ask again.
-  void await_current(std::function<void(bool)> done);
+  void await_linearizable(std::function<void(bool)> done);
   /// `done(true)` as soon as `ready`, which is asked after each piece of work; `done(false)` after `wait_ms`.
   void await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done);
   void count_sent(std::uint64_t events) const noexcept { sent_.add(static_cast<double>(events)); }

@@ -193,7 +193,7 @@ action delete_group(const site& s, const call_ptr& c) {
   });
 }
 
-// Nodes ask each other for this, too: app/kafka/brokers.cpp.
+// Nodes ask each other for this, too: app/kafka/requests.cpp.
 action answer_kafka(const site& s, const call_ptr& /*c*/) {
   json told{{"address", ""}, {"leads", json::array()}, {"topics", json::array()}};
   if (s.topics != nullptr) {

@@ -1,5 +1,5 @@
-// The C ABI of this crate: Kafka's messages to and from a tree that the caller owns. Its one caller is app/kafka/codec.cpp; keep this file
-// and src/ alike. No state: any thread.
+// The C ABI of this crate: Kafka's messages to and from a tree that the caller owns. Its caller is app/kafka/requests.cpp; keep this
+// file and src/ alike. No state: any thread.
 #pragma once
 
 #include <stdbool.h>

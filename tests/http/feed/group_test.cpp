@@ -1,7 +1,7 @@
 // Members and offsets of groups, with time and disk in the test's hand.
 #include <catch2/catch.hpp>
 
-#include "http/feed/coordinator.hpp"
+#include "http/feed/group.hpp"
 #include "tests/http/feed/listed_source.hpp"
 
 namespace crema::group_test {

@@ -1,5 +1,5 @@
 // The pause between two counts, with both clocks in the test's hand.
-#include "http/feed/pace.hpp"
+#include "http/feed/event_feed.hpp"
 
 #include <catch2/catch.hpp>
 #include <utility>

@@ -1,5 +1,5 @@
 // The index beside a plain count from the journal's beginning.
-#include "http/feed/shard_index.hpp"
+#include "http/feed/topics.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
