@@ -77,7 +77,7 @@ RULES = {
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/compression.cpp", "Zstandard": lambda path: path == "http/message/compression.cpp"}),
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule(["actors", "behaviors", "app/cli", "cluster", "app/commands", "config", "http", "http/identity", "app/outbound", "base/process", "storage", "base/telemetry", "base/tls"]),
-    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path.startswith(("app/outbound/trust.", "app/outbound/notifications.cpp")), "libpq": lambda path: path == "app/outbound/postgresql/connection.cpp"}),
+    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql/connection.cpp"}),
 }
 FREE = ("tests", "bench")
 
@@ -238,7 +238,7 @@ class Canaries(unittest.TestCase):
             ("http/handlers/router.cpp", '"http/message/uri.hpp"'),
             ("http/connection/session.cpp", "<boost/beast.hpp>"),
             ("cluster/links/connection.cpp", "<boost/asio.hpp>"),
-            ("app/outbound/trust.cpp", "<openssl/ssl.h>"),
+            ("app/outbound/client.cpp", "<openssl/ssl.h>"),
             ("app/outbound/client.cpp", "<curl/curl.h>"),
             ("app/cli/remote.cpp", '"app/outbound/client.hpp"'),
             ("base/telemetry/log.cpp", "<spdlog/async.h>"),

@@ -7,7 +7,6 @@
 #include <ostream>
 
 #include "app/cli/remote.hpp"
-#include "app/cli/trace.hpp"
 #include "behaviors/core/json.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"

@@ -134,7 +134,7 @@ remote::remote(std::string url, std::string token, std::ostream& to, bool as_jso
     : out(to), prints_json(as_json), url_(std::move(url)), token_(std::move(token)) {
   while (url_.ends_with('/')) url_.pop_back();
   outbound::check_url(url_, url_);
-  if (url_.starts_with("https://")) trusted_ = std::make_shared<outbound::trust>("SSL_CERT_FILE", "");
+  if (url_.starts_with("https://")) trusted_ = outbound::read_trust("SSL_CERT_FILE", "");
 } catch (const std::invalid_argument& e) { throw usage_error(std::string("--url: ") + e.what()); }
 
 outbound::request remote::request(const char* method, const std::string& target, std::string body, std::chrono::seconds time_limit) const {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/terminal.hpp"
 #include "app/outbound/client.hpp"
 
 namespace crema::cli {
@@ -95,5 +96,13 @@ int show_books(const remote& node);
 int show_cluster(const remote& node);
 /// Anew each second, until somebody ends it.
 int watch_cluster(const remote& node, std::ostream& err);
+
+// ---- trace.cpp: an aggregate's causal tree, drawn
+/// `aggregate`: "order/11", or "hotel/pay/3" where several systems are served.
+int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid);
+/// Each conversation as an indented tree with a bar of time: ░ (.) waiting, █ (#) handled, to its commit where that is known.
+std::string drawn_tree(const nlohmann::json& tree, const terminal& t);
+/// Each conversation as a Mermaid sequence diagram, one below the other in one diagram.
+std::string mermaid_diagram(const nlohmann::json& tree);
 
 }  // namespace crema::cli

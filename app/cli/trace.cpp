@@ -1,5 +1,4 @@
-#include "app/cli/trace.hpp"
-
+// `crema trace`: an aggregate's causal tree, as an indented tree with bars of time, or as a sequence diagram.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
@@ -7,6 +6,7 @@
 #include <ostream>
 #include <vector>
 
+#include "app/cli/remote.hpp"
 #include "behaviors/core/json.hpp"
 #include "behaviors/core/text.hpp"
 

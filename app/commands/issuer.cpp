@@ -19,7 +19,7 @@ namespace {
 // Null: a server on this machine, without TLS.
 std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, const std::string& url, const char* why_tls) {
   outbound::check_url(setting, url);
-  if (url.starts_with("https://")) return std::make_shared<outbound::trust>(setting, "");
+  if (url.starts_with("https://")) return outbound::read_trust(setting, "");
   if (!outbound::is_loopback(url)) throw std::invalid_argument(setting + " must begin with https://" + why_tls);
   return nullptr;
 }

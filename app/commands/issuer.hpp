@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "app/outbound/client.hpp"
-#include "app/outbound/trust.hpp"
 #include "http/access/issuer.hpp"
 
 namespace crema::commands {

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "actors/messaging/notifier.hpp"
+#include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql/postgresql_copy.hpp"
@@ -150,7 +151,7 @@ class single_node final : public deployment {
 
 std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, bool must_exist, const shared_parts& shared) {
   const auto& settings = s.settings;
-  const auto make_copy = [&](shard_place in) { return outbound::make_postgresql_copy(s.system, settings.postgresql, in); };
+  const auto make_copy = [&s](shard_place in) { return outbound::make_postgresql_copy(s.system, s.settings.postgresql, in); };
   const auto directory = directory_of(settings, scope);
   const auto runtime = runtime_settings_of(settings);
   actors::node_dependencies node;
@@ -165,9 +166,8 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
   node.kill_process = kill_this_process;
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
   if (s.store) return std::make_unique<single_node>(node, runtime);
-  const clustered_system::parts member{settings.cluster, directory, store_options_of(settings, s.system.name, must_exist),
-                                       runtime,          node,      s.disk_faults};
-  return settings.cluster.shards > 1 ? make_sharded_system(member, make_copy) : std::make_unique<clustered_system>(member);
+  const auto store = store_options_of(settings, s.system.name, must_exist);
+  return make_cluster_member({settings.cluster, directory, store, runtime, node, s.disk_faults, make_copy});
 }
 
 // What is in doubt is checked before it is served.

@@ -1,9 +1,14 @@
 #include "app/outbound/client.hpp"
 
 #include <curl/curl.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509_vfy.h>
 
 #include <algorithm>
 #include <atomic>
+#include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <exception>
 #include <map>
@@ -13,6 +18,45 @@
 #include <utility>
 
 namespace crema::outbound {
+
+struct trust {
+  std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store{X509_STORE_new(), X509_STORE_free};
+  std::string mark;  // another text for each trust of this process, in the form of a path at which nothing is
+  bool has_system_file = false;
+};
+
+std::shared_ptr<const trust> read_trust(const std::string& setting, const std::string& ca_file) {
+  static std::atomic<std::uint64_t> count{0};
+  auto made = std::make_shared<trust>();
+  auto* const store = made->store.get();
+  made->mark = "/nonexistent/crema-trust-" + std::to_string(++count);
+  X509_STORE_set_default_paths(store);  // a machine without any has nobody to trust but those of the file
+  made->has_system_file = sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0;  // its directory is read when it is needed
+  ERR_clear_error();
+  if (ca_file.empty() || X509_STORE_load_locations(store, ca_file.c_str(), nullptr) == 1) return made;
+  const auto error = ERR_peek_error();
+  const char* reason = ERR_SYSTEM_ERROR(error) ? std::strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
+  ERR_clear_error();
+  throw std::invalid_argument(setting + " names " + ca_file +
+                              ", which does not hold CA certificates in PEM: " + (reason != nullptr ? reason : "it holds none"));
+}
+
+std::shared_ptr<const trust> reloadable_trust::present() const {
+  const std::lock_guard lock(mutex_);
+  return present_;
+}
+
+void reloadable_trust::reload() {
+  auto next = read_trust(setting_, ca_file_);
+  const std::lock_guard lock(mutex_);
+  if (present_->has_system_file && !next->has_system_file) {
+    const std::string variable = X509_get_default_cert_file_env(), usual = X509_get_default_cert_file();
+    const char* named = std::getenv(variable.c_str());
+    throw std::invalid_argument((named != nullptr ? variable + " names " + named : "The system's CAs are in " + usual) +
+                                ", which does not hold CA certificates in PEM any more");
+  }
+  present_ = std::move(next);
+}
 
 namespace {
 
@@ -156,7 +200,7 @@ class transfer {
   // libcurl does not know the store that on_tls gives it. It uses a connection again where the paths of the CAs are the same, so each trust
   // has a path of its own. A resumed session would show no certificate.
   void set_trust() {
-    const char* const mark = request_.trusted ? request_.trusted->mark().c_str() : nullptr;
+    const char* const mark = request_.trusted ? request_.trusted->mark.c_str() : nullptr;
     curl_easy_setopt(easy_, CURLOPT_CAPATH, mark);
     curl_easy_setopt(easy_, CURLOPT_PROXY_CAPATH, mark);
     curl_easy_setopt(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
@@ -198,9 +242,10 @@ class transfer {
     switch (result) {
       case CURLE_OPERATION_TIMEDOUT: return "no answer in time, while " + doing();
       case CURLE_PEER_FAILED_VERIFICATION: {
-        const auto verdict = trust::verdict_text(info<long>(CURLINFO_SSL_VERIFYRESULT));
-        constexpr std::string_view of_curl = "SSL: ";
-        return "certificate verify failed: " + (!verdict.empty() ? verdict : why.starts_with(of_curl) ? why.substr(of_curl.size()) : why);
+        const auto verdict = info<long>(CURLINFO_SSL_VERIFYRESULT);
+        const std::string failed = "certificate verify failed: ", of_curl = "SSL: ";
+        if (verdict != X509_V_OK && verdict != X509_V_ERR_UNSPECIFIED) return failed + X509_verify_cert_error_string(verdict);
+        return failed + why.substr(why.starts_with(of_curl) ? of_curl.size() : 0);
       }
       case CURLE_SSL_CONNECT_ERROR: return "TLS handshake failed: " + why;
       case CURLE_COULDNT_CONNECT:
@@ -264,7 +309,7 @@ class transfer {
   static CURLcode on_tls(CURL*, void* ssl_context, void* self) {
     auto& t = *static_cast<transfer*>(self);
     t.tls_begun_ = true;
-    if (t.request_.trusted) t.request_.trusted->give_to(ssl_context);
+    if (t.request_.trusted) SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(ssl_context), t.request_.trusted->store.get());
     return CURLE_OK;
   }
 

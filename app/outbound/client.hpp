@@ -15,9 +15,33 @@
 #include <string_view>
 #include <vector>
 
-#include "app/outbound/trust.hpp"
-
 namespace crema::outbound {
+
+/// Whom an https:// server may have its certificate from: the system's CAs, from OpenSSL's usual places (SSL_CERT_FILE and SSL_CERT_DIR
+/// name others), and those of a file. It does not change: any thread may connect with it.
+struct trust;
+/// `ca_file` holds one or more certificates in PEM; empty: the system's only. Throws std::invalid_argument with one sentence, which begins
+/// with `setting`, where it cannot be read or holds none.
+std::shared_ptr<const trust> read_trust(const std::string& setting, const std::string& ca_file);
+
+/// The trust of a setting, whose files may change while the process runs. A request that has the former one keeps it. Any thread.
+class reloadable_trust {
+ public:
+  reloadable_trust(const std::string& setting, const std::string& ca_file)
+      : setting_(setting), ca_file_(ca_file), present_(read_trust(setting, ca_file)) {}
+
+  std::shared_ptr<const trust> present() const;
+  /// Reads the files again. Throws as read_trust does, also where the file of the system's CAs was there and is no more; the present trust
+  /// then stays.
+  void reload();
+
+  bool is_of(const std::string& setting, const std::string& ca_file) const { return setting_ == setting && ca_file_ == ca_file; }
+
+ private:
+  const std::string setting_, ca_file_;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const trust> present_;
+};
 
 using std::chrono::milliseconds;
 
@@ -82,7 +106,7 @@ class client {
   /// Any thread. On the client's thread, not before `delay` is over; not at all where the client goes first.
   void call_after(milliseconds delay, std::function<void()> what);
 
-  /// For the https:// requests of a setting (app/outbound/trust.hpp); one for each setting and file. Any thread. Throws as trust does.
+  /// For the https:// requests of a setting; one for each setting and file. Any thread. Throws as read_trust does.
   std::shared_ptr<const reloadable_trust> trust_of(const std::string& setting, const std::string& ca_file);
   /// Reads the files of every trust again. Requests sent from now on go over connections made under what was read; those under way keep
   /// what they had. One sentence for each trust that stays as it was, because its file cannot be used. Any thread.

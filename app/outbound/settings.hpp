@@ -1,5 +1,5 @@
 // Where a node sends to, and how. Meanings and bounds are in config/settings.cpp; the defaults are these.
-// A `ca_file` has CAs beside the system's (app/outbound/trust.hpp).
+// A `ca_file` has CAs beside the system's (app/outbound/client.hpp).
 #pragma once
 
 #include <chrono>

@@ -20,10 +20,7 @@ rejection rejection_of(group_error why) {
     case group_error::group_id_not_found: return rejection::no_such("group");
     case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
     default:
-      return {rejection_kind::stopped,
-              "Groups cannot be served now: the node is starting, the lead is changing, or the disk is full. Ask again.",
-              {},
-              1000};
+      return rejection::stopped("Groups cannot be served now: the node is starting, the lead is changing, or the disk is full. Ask again.");
   }
 }
 
@@ -167,7 +164,7 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     const auto committed = g.next_of(*r.of, r.partition);
     if (r.first > committed || r.next > at.end_of(*r.of, r.partition))
       return done(rejection::conflict("This receipt is not of the group's next events; take a new batch."));
-    // A late receipt counts, too. Who has the partition by now keeps it.
+    // A late receipt counts, too. A reader that has the partition by now keeps it.
     if (const auto l = g.leases.find({r.of->key, r.partition}); l != g.leases.end() && l->second.number == r.lease_number)
       g.leases.erase(l);
     if (r.next <= committed) return at.groups().confirm(report_to(done));

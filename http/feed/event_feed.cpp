@@ -69,9 +69,7 @@ void event_feed::post(task work) {
   mailbox_->add(std::move(work));
 }
 
-std::function<void(event_feed::task)> event_feed::poster() const {
-  return [to = mailbox_](task work) { to->add(std::move(work)); };
-}
+std::function<void(event_feed::task)> event_feed::poster() const { return std::bind_front(&mailbox::add, mailbox_); }
 
 std::string event_feed::kafka_address() const {
   const std::lock_guard lock(mailbox_->mutex);

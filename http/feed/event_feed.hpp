@@ -23,10 +23,8 @@
 
 namespace crema::feed {
 
-// How long the feed pauses between two counts of new events. Each answer costs the node and its reader some time, however few events it
-// has. So the pause is longer while orders need the cores.
-//
-// Pure: times are passed in.
+/// How long the feed pauses between two counts of new events. Each answer costs the node and its reader some time, however few events it
+/// has. So the pause is longer while orders need the cores. Pure: times are passed in.
 class pace {
  public:
   /// The settings outlive it.

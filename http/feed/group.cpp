@@ -266,7 +266,7 @@ void group::remove_if(const std::function<bool(const session&)>& goes, std::int6
   complete_join(now_ms);
 }
 
-// Who waits for an answer cannot send heartbeats.
+// A member that waits for an answer cannot send heartbeats.
 void group::tick(std::int64_t now_ms) {
   std::erase_if(promised_, [&](const auto& p) { return now_ms >= p.second; });
   const bool is_over = state_ != group_state::stable && now_ms >= deadline_ms_;
@@ -329,9 +329,8 @@ const committed_offset* consumer_group::committed(const topic& t, std::uint32_t 
 bool consumer_group::has_committed(const topic& t) const { return has_topic(offsets[t.system], t); }
 
 bool consumer_group::is_reading(const topic& t) const {
-  for (const auto* const m : members.members())
-    if (std::find(m->topics.begin(), m->topics.end(), t.name) != m->topics.end()) return true;
-  return has_topic(leases, t);
+  const auto subscribes = [&](const member* m) { return std::ranges::count(m->topics, t.name) > 0; };
+  return std::ranges::any_of(members.members(), subscribes) || has_topic(leases, t);
 }
 
 bool coordinator::is_active(std::int64_t now_ms) {

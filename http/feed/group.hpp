@@ -1,8 +1,4 @@
-// Who belongs to one consumer group, by Kafka's classic protocol: all members join, their leader assigns the partitions, and each member
-// gets its share by a sync. That is one generation. A member that comes, leaves or falls silent begins the next one.
-//
-// A pure state machine: time is passed in, in milliseconds of a steady clock. Each reply is called exactly once, at once or by a later
-// call, and must not call the group.
+// Consumer groups: the membership of one, and the coordinator that keeps them all.
 #pragma once
 
 #include <cstdint>
@@ -85,6 +81,11 @@ struct group_memory {
   bool replace(std::size_t old_bytes, std::size_t new_bytes) noexcept;
 };
 
+/// Who belongs to one consumer group, by Kafka's classic protocol: all members join, their leader assigns the partitions, and each member
+/// gets its share by a sync. That is one generation. A member that comes, leaves or falls silent begins the next one.
+///
+/// A pure state machine: time is passed in, in milliseconds of a steady clock. Each reply is called exactly once, at once or by a later
+/// call, and must not call the group.
 class group {
  public:
   using join_reply = std::function<void(const join_answer&)>;
@@ -101,9 +102,9 @@ class group {
   group_error heartbeat(const member_claim& who, std::int64_t now_ms);
   /// By its id, or by its instance alone.
   group_error leave(const member_claim& who, std::int64_t now_ms);
-  /// Who is no member, and says so with generation -1, may commit while the group is empty.
+  /// A client that is no member, and says so with generation -1, may commit while the group is empty.
   group_error admit_commit(const member_claim& who, std::int64_t now_ms);
-  /// Removes who is late.
+  /// Removes the members that are late.
   void tick(std::int64_t now_ms);
   /// Another node coordinates from now on: all who wait are told so.
   void resign();
@@ -152,12 +153,6 @@ class group {
   std::int64_t not_before_ms_ = 0, deadline_ms_ = 0;  // of this step of a rebalance
 };
 
-// All consumer groups of a process: their members, their committed offsets, and what readers by HTTP have not acknowledged yet.
-//
-// The node that leads the first shard coordinates. Offsets are notes in that shard of their topic's system, so they are as durable as its
-// events. Memory runs ahead of the disk, and is read anew with each term: so whoever tells a client an offset calls confirm() first.
-//
-// Of one thread; time is passed in. What is called `done` is called once, on any thread.
 using partition_key = std::pair<std::string, std::uint32_t>;  ///< topic::key, and the partition
 
 struct committed_offset {
@@ -197,6 +192,12 @@ struct consumer_group {
 /// 1 to 255 bytes without control characters: it is part of a key on disk.
 bool is_group_name(std::string_view name) noexcept;
 
+/// All consumer groups of a process: their members, their committed offsets, and what readers by HTTP have not acknowledged yet.
+///
+/// The node that leads the first shard coordinates. Offsets are notes in that shard of their topic's system, so they are as durable as its
+/// events. Memory runs ahead of the disk, and is read anew with each term: so call confirm() before a client is told an offset.
+///
+/// Of one thread; time is passed in. What is called `done` is called once, on any thread.
 class coordinator {
  public:
   using outcome = std::function<void(group_error)>;

@@ -1,4 +1,4 @@
-// Which topics there are, and which events each of their partitions has. Pure, and immutable once made.
+// Which topics there are, which events each of their partitions has, and where these are in the journal.
 //
 // FROZEN: readers keep offsets, so an event must stay in its partition for ever.
 #pragma once
@@ -48,6 +48,7 @@ struct topic {
   selection select(std::uint32_t partition) const noexcept { return {context, partition % parts, parts}; }
 };
 
+/// Immutable once made.
 class topic_list {
  public:
   struct of_system {
@@ -67,12 +68,6 @@ class topic_list {
   std::vector<topic> all_;
 };
 
-// Finds the n-th event of a partition in the journal of one shard, without a second copy of any event on disk.
-//
-// An offset is how many events of the partition come before. So it follows from the journal alone, and is the same on every node. A
-// checkpoint has these counts for one place in the journal: a read begins at the last one before its offset, and counts on.
-//
-// Of one thread. Reads throw what the source throws, and the index stays right.
 struct partition_event {
   std::uint64_t offset = 0;     ///< in its partition
   stored_event stored;          ///< with its offset in /events
@@ -86,6 +81,12 @@ struct partition_read {
   std::function<bool(const partition_event&)> take;
 };
 
+/// Finds the n-th event of a partition in the journal of one shard, without a second copy of any event on disk.
+///
+/// An offset is how many events of the partition come before. So it follows from the journal alone, and is the same on every node. A
+/// checkpoint has these counts for one place in the journal: a read begins at the last one before its offset, and counts on.
+///
+/// Of one thread. Reads throw what the source throws, and the index stays right.
 class shard_index {
  public:
   /// `stride`: records between two stored checkpoints.

@@ -1,4 +1,4 @@
-#include "app/cli/trace.hpp"
+#include "app/cli/remote.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

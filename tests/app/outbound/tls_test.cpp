@@ -22,7 +22,7 @@ outbound::answer post_to(const std::string& url, const std::string& ca_file, mil
   r.url = url;
   r.body = "{}";
   r.time_limit = r.connect_limit = timeout;
-  r.trusted = std::make_shared<outbound::trust>("notify.webhookCaFile", ca_file);
+  r.trusted = outbound::read_trust("notify.webhookCaFile", ca_file);
   return outbound::send_and_wait(r);
 }
 
