@@ -77,7 +77,7 @@ RULES = {
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/compression.cpp", "Zstandard": lambda path: path == "http/message/compression.cpp"}),
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule(["actors", "behaviors", "app/cli", "cluster", "app/commands", "config", "http", "http/identity", "app/outbound", "base/process", "storage", "base/telemetry", "base/tls"]),
-    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql/connection.cpp"}),
+    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
 }
 FREE = ("tests", "bench")
 

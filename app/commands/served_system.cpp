@@ -15,7 +15,7 @@
 #include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
 #include "app/outbound/notifications.hpp"
-#include "app/outbound/postgresql/postgresql_copy.hpp"
+#include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/declaration.hpp"

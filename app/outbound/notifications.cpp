@@ -58,12 +58,10 @@ std::string signature_of(std::string_view signed_text, std::string_view key) {
 }
 
 std::string body_of(const outgoing_notification& n) {
-  std::string body = "{\"id\":";
-  append_json_text(body, n.id);
-  body += ",\"to\":";
-  append_json_text(body, n.to);
-  body += ",\"text\":";
-  append_json_text(body, n.text);
+  std::string body;
+  append_json_text(body += "{\"id\":", n.id);
+  append_json_text(body += ",\"to\":", n.to);
+  append_json_text(body += ",\"text\":", n.text);
   if (!n.language.empty()) append_json_text(body += ",\"language\":", n.language);
   if (!n.email.empty()) append_json_text(body += ",\"email\":", n.email);
   if (!n.about.empty()) {
@@ -71,8 +69,7 @@ std::string body_of(const outgoing_notification& n) {
     append_json_text(body += ":" + std::to_string(n.number) + ",\"status\":", n.status);
     body += "}";
   }
-  body += "}";
-  return body;
+  return body + "}";
 }
 
 delivery_report report_of_post(const std::string& url, const answer& a) {

@@ -52,8 +52,8 @@ std::string redacted_query(std::string_view query) {
   while (!query.empty()) {
     const auto end = std::min(query.find('&'), query.size());
     const auto parameter = query.substr(0, end);
-    const auto equals = std::min(parameter.find('='), parameter.size());
-    if (equals < parameter.size() && is_secret(percent_decoded(parameter.substr(0, equals))))
+    const auto equals = parameter.find('=');
+    if (equals != std::string_view::npos && is_secret(percent_decoded(parameter.substr(0, equals))))
       out.append(parameter.substr(0, equals + 1)).append("REDACTED");
     else
       out.append(parameter);

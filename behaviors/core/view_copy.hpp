@@ -1,4 +1,5 @@
-// The port through which a system's views and events go to another database, for people who live in SQL. Adapter: app/outbound/postgresql/.
+// The port through which a system's views and events go to another database, for people who live in SQL.
+// Adapter: app/outbound/postgresql_copy.*.
 #pragma once
 
 #include <cstdint>

@@ -129,7 +129,10 @@ bool shard_index::count() {
   const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
     if (tail_.size() > stride_ || r.encoded.size() > tail_bytes_.capacity() - tail_bytes_.size()) begin_tail();
     pass(head_, r);
-    if (r.events > 0) add_to_tail(r);
+    if (r.events > 0) {
+      const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
+      tail_.emplace_back(r).encoded = {std::to_address(at), r.encoded.size()};
+    }
     if (++since_checkpoint_ == stride_) {
       checkpoints_.push_back(head_);
       since_checkpoint_ = 0;
@@ -147,11 +150,6 @@ void shard_index::begin_tail() {
   tail_bytes_.clear();
   tail_bytes_.reserve(tail_bytes_max);
   tail_from_ = head_.sequence;
-}
-
-void shard_index::add_to_tail(const record_head& r) {
-  const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
-  tail_.emplace_back(r).encoded = {std::to_address(at), r.encoded.size()};
 }
 
 // May leave out records without events, and those that are not counted.

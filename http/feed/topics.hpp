@@ -122,7 +122,6 @@ class shard_index {
   void load();
   void store();
   void begin_tail();
-  void add_to_tail(const record_head& r);
   void scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const;
   void remember(const checkpoint& at);
   const checkpoint& start_of(const partition_read& r) const;
