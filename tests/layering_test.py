@@ -215,7 +215,7 @@ class Canaries(unittest.TestCase):
             ("http/connection/session.cpp", "<curl/curl.h>"),
             ("http/connection/session.cpp", '"app/outbound/client.hpp"'),
             ("app/outbound/notifications.cpp", '"http/connection/session.hpp"'),
-            ("app/outbound/notifications.cpp", "<openssl/ssl.h>"),
+            ("app/outbound/otlp_exporter.cpp", "<openssl/ssl.h>"),
             ("app/cli/cli.cpp", '"cli.hpp"'),
             ("gadgets/one.cpp", "<vector>"),
         ]:
