@@ -1,15 +1,20 @@
 #include "actors/node.hpp"
 
 #include <algorithm>
+#include <array>
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <caf/send.hpp>
-#include <filesystem>
+#include <map>
+#include <nlohmann/json.hpp>
 
 #include "actors/messaging/relay.hpp"
-#include "actors/node_parts.hpp"
+#include "actors/reports/reports.hpp"
+#include "actors/runtime/services.hpp"
 #include "actors/runtime/taking_turns.hpp"
 #include "actors/supervision/supervisor.hpp"
+#include "actors/view_copier.hpp"
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/json.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -17,265 +22,13 @@
 
 namespace crema::actors {
 
-// ---- idempotency keys under way
+using nlohmann::json;
 
 namespace {
 
 rejection key_used_otherwise() {
   return rejection::invalid("Idempotency-Key", "This Idempotency-Key was used with another request; use a new key for a new request.");
 }
-
-}  // namespace
-
-idempotency_desk::entry idempotency_desk::enter(const idempotency_key& key, answer_handler& on_answer) {
-  const std::lock_guard lock(mutex_);
-  const auto [at, fresh] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
-  if (fresh) return entry::first;
-  if (at->second.fingerprint != key.fingerprint) {
-    at->second.also.push_back([tell = std::move(on_answer)](const command_answer&) { tell({key_used_otherwise(), {}, false}); });
-    return entry::other_request;
-  }
-  at->second.also.push_back(std::move(on_answer));
-  return entry::joined;
-}
-
-bool idempotency_desk::enter_alone(const idempotency_key& key) {
-  const std::lock_guard lock(mutex_);
-  return under_way_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
-}
-
-std::vector<answer_handler> idempotency_desk::leave(const idempotency_key& key) {
-  const std::lock_guard lock(mutex_);
-  const auto at = under_way_.find(key.key);
-  if (at == under_way_.end()) return {};
-  auto also = std::move(at->second.also);
-  under_way_.erase(at);
-  return also;
-}
-
-// ---- start and stop
-
-node::parts::parts(node_dependencies p, runtime_settings s)
-    : given(std::move(p)), settings(std::move(s)), queries(*given.system, *given.store, settings.sort_rows_max) {
-  if (given.by_hand)
-    config.set("scheduler.policy", caf::atom("testing"));
-  else
-    share_in_turns(config, settings.threads > 0 ? settings.threads : std::max(1U, std::thread::hardware_concurrency()));
-}
-
-node::node(node_dependencies given, runtime_settings settings) : parts_(std::make_unique<parts>(std::move(given), std::move(settings))) {}
-
-node::~node() { stop(); }
-
-void node::start() {
-  auto& p = *parts_;
-  if (p.settings.faults_enabled) p.prepare_faults();
-  p.guarded = std::make_unique<guarded_clock>(*p.given.time, p.settings.clock_jump_min, p.settings.clock_settle);
-  p.given.time = p.guarded.get();
-  storage::prepare(*p.given.store, *p.given.system, p.settings.partitions, random_source(p.settings.seed).next(), p.settings.place);
-  if (const auto rows = storage::index_new_finders(*p.given.store, *p.given.system); rows > 0)
-    telemetry::log(telemetry::level::info, "rows were put into the index of finders that are new", {{"rows", std::to_string(rows)}});
-  if (const auto old = storage::note_spellings(*p.given.store, *p.given.system); old > 0)
-    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; 'crema restore' rewrites them",
-                   {{"spellings", std::to_string(old)}});
-  p.journal =
-      std::make_unique<actors::journal>(*p.given.store, p.given.system->contexts.size(), p.settings, *p.given.time, *p.given.metrics);
-  p.journal->on_failure([&p](const std::string& why) { p.give_up(why); });
-  p.journal->confirm_by(p.given.confirm_lead);
-  p.actors = std::make_unique<caf::actor_system>(p.config);
-  p.shared = std::make_unique<services>(*p.given.system, p.settings, *p.given.time, *p.given.store, *p.journal, *p.given.metrics,
-                                        *p.given.traces, p.faults);
-  p.shared->read = p.given.read;
-  p.shared->send_to_shard = p.given.send_to_shard;
-  p.shared->homes = p.given.homes;
-  p.shared->references =
-      std::make_shared<reference_data>(*p.given.system, p.settings, *p.given.time, *p.given.store, p.given.read_references);
-  p.shared->dispatcher.count_stored();
-  p.journal->add_listener([&s = *p.shared](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
-  if (!p.given.by_hand) p.journal->start();
-  p.root = spawn_root_supervisor(*p.actors, *p.shared, p.given.sink, [&p](const std::string& why) { p.give_up(why); });
-  p.show_metrics();
-  if (p.given.copy)
-    p.copier = std::make_unique<view_copier>(*p.given.system, *p.given.store, p.shared->history, *p.given.copy, *p.given.metrics);
-  p.started = true;
-  telemetry::log(telemetry::level::info, "the node recovered",
-                 {{"system", p.given.system->name},
-                  {"next_offset", std::to_string(p.journal->durable())},
-                  {"chains_to_settle", std::to_string(p.shared->dispatcher.compensations())}});
-}
-
-void node::stop() {
-  auto& p = *parts_;
-  *p.alive = false;
-  if (!p.started || p.stopped.exchange(true)) return;
-  p.given.metrics->remove_refresh(p.metrics_refresh);
-  if (p.copier) p.copier->stop();
-  p.copies.end();
-  // The journal first writes what it has and releases it; then nobody can append, and the actors end.
-  p.shared->closing = true;
-  if (!p.given.by_hand) p.journal->stop();  // by hand, what was not stepped did not happen
-  if (p.root) caf::anon_send_exit(p.root, caf::exit_reason::kill);
-  p.root = nullptr;
-  p.shared->directory.clear();
-  if (p.given.by_hand) p.given.by_hand(*p.actors);
-  await_all_actors(*p.actors);
-  p.shared->directory.clear();  // of actors that entered it in their last moment: no handle outlives the actor system
-  p.actors.reset();
-  p.journal->drop_queue();
-  if (p.given.advise_store) p.given.advise_store({});
-}
-
-void node::parts::give_up(const std::string& why) {
-  if (given.on_failure) given.on_failure(why);
-}
-
-bool node::ready() const noexcept {
-  auto& p = *parts_;
-  if (!p.started || p.stopped || p.journal->failed() || !p.given.store->has_room()) return false;
-  if (p.shared->undos.stuck() > 0) return false;  // something stands that its caller was told does not
-  if (p.recovered) return true;
-  if (p.shared->dispatcher.compensations() > 0) return false;
-  for (const auto& c : p.shared->contexts)
-    if (!c.running || c.lanes_closed > 0) return false;
-  p.recovered = true;  // from now on, what is stopped is stopped on purpose
-  return true;
-}
-
-bool node::live() const noexcept {
-  return parts_->started && !parts_->journal->failed() && !parts_->faults.zombie(parts_->given.time->steady_ms());
-}
-
-// ---- ask
-
-const system_declaration& node::system() const noexcept { return *parts_->given.system; }
-
-void node::ask(command_request request, answer_handler on_answer) {
-  auto& p = *parts_;
-  if (!request.idempotency) {
-    p.send(std::move(request), std::move(on_answer));
-    return;
-  }
-  const auto key = *request.idempotency;
-  switch (p.desk.enter(key, on_answer)) {
-    case idempotency_desk::entry::joined:
-    case idempotency_desk::entry::other_request: return;
-    case idempotency_desk::entry::first: break;
-  }
-  auto answer_all = [&p, key, first = std::move(on_answer)](command_answer a) {
-    const auto others = p.desk.leave(key);
-    first(a);
-    a.replayed = !a.refused;
-    for (const auto& also : others) also(a);
-  };
-  // Looked up only now that no other request with this key is under way.
-  if (auto before = p.answered_before(request))
-    answer_all(std::move(*before));
-  else
-    p.send(std::move(request), std::move(answer_all));
-}
-
-// An answer that cannot be read is not taken for none: the request may have been carried out.
-std::optional<command_answer> node::parts::answered_before(const command_request& r) const try {
-  const auto now = given.store->read();
-  const auto bytes =
-      now->get(storage::table::idempotency, {reinterpret_cast<const char*>(r.idempotency->key.data()), r.idempotency->key.size()});
-  if (!bytes) return std::nullopt;
-  const auto entry = storage::decode_idempotency(*bytes);
-  if (shared->forgets_key(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
-  if (entry.fingerprint != r.idempotency->fingerprint) return command_answer{key_used_otherwise(), {}, false};
-  command_answer a;
-  a.resource = storage::decode_row(*given.system->contexts[entry.context].state, entry.id, entry.row_bytes);
-  a.replayed = true;
-  return a;
-} catch (const std::exception& e) {
-  telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
-  return command_answer{
-      rejection::failed("What was answered under this Idempotency-Key before cannot be read, so nothing was done."), {}, false};
-}
-
-std::optional<rejection> node::parts::overload() const {
-  const auto refused = [](std::string why) { return rejection::overloaded(std::move(why)); };
-  if (stopped || !started || journal->failed()) return rejection::stopped("The node is stopping.");
-  if (shared->in_flight.load() >= static_cast<std::int64_t>(settings.in_flight_max))
-    return refused("Too many requests are being handled (runtime.inFlightMax).");
-  if (journal->depth() >= settings.journal_queue_max) return refused("The disk is behind (journal.queueMax).");
-  switch (given.store->short_of()) {
-    case storage::shortage::none: break;
-    case storage::shortage::disk: return refused("The disk has no room for more (data.reserveBytes).");
-    case storage::shortage::limit: return refused("The data file may hardly grow any more (data.mapBytesMax).");
-  }
-  return std::nullopt;
-}
-
-void node::parts::send(command_request r, answer_handler on_answer) {
-  if (auto why = overload()) {
-    on_answer({std::move(*why), {}, false});
-    return;
-  }
-  auto d = std::make_shared<delivery>(*shared, delivery_kind::request);
-  d->creates = !r.id;
-  d->to = {r.context, r.id ? *r.id : 0, {}};
-  const auto& context = given.system->contexts[r.context];
-  if (context.key_of && d->creates)
-    d->to.key = context.key_of(r.command);
-  else if (d->creates)
-    d->to.id = shared->allocate_id(r.context);
-  d->payload = std::move(r.command);
-  d->expected_version = r.expected_version;
-  d->read_only = std::move(r.read_only);
-  d->idempotency = r.idempotency;
-  d->trace = r.trace;
-  d->correlation = d->to;
-  submit(std::move(d), r.time_limit, std::move(on_answer));
-}
-
-void node::parts::submit(delivery_ptr d, milliseconds time_limit, answer_handler on_answer) {
-  ++shared->in_flight;
-  d->deadline_ms = given.time->steady_ms() + time_limit.count();
-  d->on_answer = [count = &shared->in_flight, tell = std::move(on_answer)](command_answer a) {
-    --*count;
-    tell(std::move(a));
-  };
-  shared->dispatcher.deliver(std::move(d));
-}
-
-void node::skip_to(std::uint64_t next_offset) {
-  auto& p = *parts_;
-  if (!p.started || p.stopped || p.journal->durable() >= next_offset) return;
-  append_request request;
-  request.record = std::make_shared<storage::journal_record>();
-  request.record->at = p.shared->record_time();
-  request.not_before = next_offset - 1;
-  p.journal->append(std::move(request));
-}
-
-void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
-  if (messages.context >= system().contexts.size()) return;
-  send_to(parts_->shared->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
-}
-
-void node::take_receipt(const batch_receipt& r) {
-  const auto lane = storage::lane_to_shard(r.context, r.to);
-  if (r.context >= system().contexts.size() || r.to >= parts_->settings.place.shards) return;
-  send_to(parts_->shared->directory.relay(lane).get(), r);
-}
-
-// ---- query
-
-std::optional<stored_row> node::get(collection_ref from, std::uint64_t id) const { return parts_->queries.get(from, id); }
-
-result<page> node::list(collection_ref from, const page_request& request) const { return parts_->queries.list(from, request); }
-
-result<page> node::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
-                        const page_request& request) const {
-  return parts_->queries.find(from, finder, arguments, request);
-}
-
-event_page node::events(const event_query& query) const { return parts_->queries.events(query); }
-
-std::uint64_t node::next_offset() const { return parts_->queries.next_offset(); }
-
-namespace {
 
 class journal_subscription final : public subscription {
  public:
@@ -291,14 +44,410 @@ class journal_subscription final : public subscription {
   int id_;
 };
 
-}  // namespace
-
-std::unique_ptr<subscription> node::subscribe(std::function<void()> wake) {
-  return std::make_unique<journal_subscription>(*parts_->journal, parts_->alive, std::move(wake));
+rejection not_replayable(std::uint64_t id, const std::string& why) {
+  return rejection::conflict("Dead letter " + std::to_string(id) + " cannot be replayed: " + why);
 }
 
-std::string_view node::history() const noexcept { return parts_->shared ? std::string_view(parts_->shared->history) : std::string_view(); }
+storage::commit_fault commit_fault_of(const strike& s) {
+  storage::commit_fault a;
+  switch (s.kind) {
+    case fault_kind::slow: a.delay = milliseconds(s.delay_ms); break;
+    case fault_kind::full: a.failure = storage::storage_errc::full; break;
+    case fault_kind::torn: a.torn = true; break;
+    default: a.failure = storage::storage_errc::io;
+  }
+  return a;
+}
 
-std::string node::metrics() const { return parts_->given.metrics->text(); }
+}  // namespace
+
+// Requests under way by their idempotency key: a second one with the same key waits for the first one's answer. So does another request
+// with the same key, before it is refused: that refusal depends on the first one.
+class node::keys_in_flight {
+ public:
+  /// False: one with this key is under way, and `on_answer` waits for it.
+  bool enter(const idempotency_key& key, answer_handler& on_answer) {
+    const std::lock_guard lock(mutex_);
+    const auto [at, first] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
+    if (first) return true;
+    if (at->second.fingerprint == key.fingerprint)
+      at->second.also.push_back(std::move(on_answer));
+    else
+      at->second.also.push_back([tell = std::move(on_answer)](const command_answer&) { tell({key_used_otherwise(), {}, false}); });
+    return false;
+  }
+
+  /// False: one with this key is under way, and nothing was entered.
+  bool enter_alone(const idempotency_key& key) {
+    const std::lock_guard lock(mutex_);
+    return under_way_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
+  }
+
+  /// Those that waited.
+  std::vector<answer_handler> leave(const idempotency_key& key) {
+    const std::lock_guard lock(mutex_);
+    const auto left = under_way_.extract(key.key);
+    return left ? std::move(left.mapped().also) : std::vector<answer_handler>();
+  }
+
+ private:
+  struct waiting {
+    std::uint64_t fingerprint = 0;
+    std::vector<answer_handler> also;
+  };
+  std::mutex mutex_;
+  std::map<std::array<std::uint8_t, 16>, waiting> under_way_;
+};
+
+// ---- start and stop
+
+node::node(node_dependencies given, runtime_settings settings)
+    : given_(std::move(given)),
+      settings_(std::move(settings)),
+      queries_(*given_.system, *given_.store, settings_.sort_rows_max),
+      keys_(std::make_unique<keys_in_flight>()),
+      backups_(*given_.store) {
+  if (given_.by_hand)
+    config_.set("scheduler.policy", caf::atom("testing"));
+  else
+    share_in_turns(config_, settings_.threads > 0 ? settings_.threads : std::max(1U, std::thread::hardware_concurrency()));
+}
+
+node::~node() { stop(); }
+
+void node::start() {
+  if (settings_.faults_enabled) prepare_faults();
+  guarded_ = std::make_unique<guarded_clock>(*given_.time, settings_.clock_jump_min, settings_.clock_settle);
+  given_.time = guarded_.get();
+  storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
+  if (const auto rows = storage::index_new_finders(*given_.store, *given_.system); rows > 0)
+    telemetry::log(telemetry::level::info, "rows were put into the index of finders that are new", {{"rows", std::to_string(rows)}});
+  if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)
+    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; 'crema restore' rewrites them",
+                   {{"spellings", std::to_string(old)}});
+  journal_ = std::make_unique<journal>(*given_.store, given_.system->contexts.size(), settings_, *given_.time, *given_.metrics);
+  const auto give_up = [this](const std::string& why) {
+    if (given_.on_failure) given_.on_failure(why);
+  };
+  journal_->on_failure(give_up);
+  journal_->confirm_by(given_.confirm_lead);
+  actors_ = std::make_unique<caf::actor_system>(config_);
+  shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
+                                       faults_);
+  shared_->read = given_.read;
+  shared_->send_to_shard = given_.send_to_shard;
+  shared_->homes = given_.homes;
+  shared_->references = std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, given_.read_references);
+  shared_->dispatcher.count_stored();
+  journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
+  if (!given_.by_hand) journal_->start();
+  root_ = spawn_root_supervisor(*actors_, *shared_, given_.sink, give_up);
+  metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_));
+  if (given_.copy) copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics);
+  started_ = true;
+  telemetry::log(telemetry::level::info, "the node recovered",
+                 {{"system", given_.system->name},
+                  {"next_offset", std::to_string(journal_->durable())},
+                  {"chains_to_settle", std::to_string(shared_->dispatcher.compensations())}});
+}
+
+void node::stop() {
+  *alive_ = false;
+  if (!started_ || stopped_.exchange(true)) return;
+  given_.metrics->remove_refresh(metrics_refresh_);
+  if (copier_) copier_->stop();
+  backups_.end();
+  // The journal first writes what it has and releases it; then nobody can append, and the actors end.
+  shared_->closing = true;
+  if (!given_.by_hand) journal_->stop();  // by hand, what was not stepped did not happen
+  if (root_) caf::anon_send_exit(root_, caf::exit_reason::kill);
+  root_ = nullptr;
+  shared_->directory.clear();
+  if (given_.by_hand) given_.by_hand(*actors_);
+  await_all_actors(*actors_);
+  shared_->directory.clear();  // of actors that entered it in their last moment: no handle outlives the actor system
+  actors_.reset();
+  journal_->drop_queue();
+  if (given_.advise_store) given_.advise_store({});
+}
+
+bool node::runs() const noexcept { return started_ && !stopped_ && !journal_->failed(); }
+
+bool node::ready() const noexcept {
+  if (!runs() || !given_.store->has_room()) return false;
+  if (shared_->undos.stuck() > 0) return false;  // something stands that its caller was told does not
+  if (recovered_) return true;
+  if (shared_->dispatcher.compensations() > 0) return false;
+  for (const auto& c : shared_->contexts)
+    if (!c.running || c.lanes_closed > 0) return false;
+  recovered_ = true;  // from now on, what is stopped is stopped on purpose
+  return true;
+}
+
+bool node::live() const noexcept { return started_ && !journal_->failed() && !faults_.zombie(given_.time->steady_ms()); }
+
+// ---- requests
+
+void node::ask(command_request r, answer_handler on_answer) {
+  if (r.idempotency) {
+    const auto key = *r.idempotency;
+    if (!keys_->enter(key, on_answer)) return;
+    on_answer = [this, key, first = std::move(on_answer)](command_answer a) {
+      const auto others = keys_->leave(key);
+      first(a);
+      a.replayed = !a.refused;
+      for (const auto& also : others) also(a);
+    };
+    // Looked up only now that no other request with this key is under way.
+    if (auto before = answered_before(key)) return on_answer(std::move(*before));
+  }
+  if (auto why = overload()) return on_answer({std::move(*why), {}, false});
+  auto d = std::make_shared<delivery>(*shared_, delivery_kind::request);
+  d->creates = !r.id;
+  d->to = {r.context, r.id.value_or(0), {}};
+  const auto& context = given_.system->contexts[r.context];
+  if (context.key_of && d->creates)
+    d->to.key = context.key_of(r.command);
+  else if (d->creates)
+    d->to.id = shared_->allocate_id(r.context);
+  d->payload = std::move(r.command);
+  d->expected_version = r.expected_version;
+  d->read_only = std::move(r.read_only);
+  d->idempotency = r.idempotency;
+  d->trace = r.trace;
+  d->correlation = d->to;
+  submit(std::move(d), r.time_limit, std::move(on_answer));
+}
+
+// An answer that cannot be read is not taken for none: the request may have been carried out.
+std::optional<command_answer> node::answered_before(const idempotency_key& key) const try {
+  const auto now = given_.store->read();
+  const auto bytes = now->get(storage::table::idempotency, stored_key(key));
+  if (!bytes) return std::nullopt;
+  const auto entry = storage::decode_idempotency(*bytes);
+  if (shared_->forgets_key(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
+  if (entry.fingerprint != key.fingerprint) return command_answer{key_used_otherwise(), {}, false};
+  return command_answer{std::nullopt, storage::decode_row(*system().contexts[entry.context].state, entry.id, entry.row_bytes), true};
+} catch (const std::exception& e) {
+  telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
+  return command_answer{
+      rejection::failed("What was answered under this Idempotency-Key before cannot be read, so nothing was done."), {}, false};
+}
+
+std::optional<rejection> node::overload() const {
+  if (!runs()) return rejection::stopped("The node is stopping.");
+  if (shared_->in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
+    return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
+  if (journal_->depth() >= settings_.journal_queue_max) return rejection::overloaded("The disk is behind (journal.queueMax).");
+  switch (given_.store->short_of()) {
+    case storage::shortage::none: break;
+    case storage::shortage::disk: return rejection::overloaded("The disk has no room for more (data.reserveBytes).");
+    case storage::shortage::limit: return rejection::overloaded("The data file may hardly grow any more (data.mapBytesMax).");
+  }
+  return std::nullopt;
+}
+
+void node::submit(delivery_ptr d, milliseconds time_limit, answer_handler on_answer) {
+  ++shared_->in_flight;
+  d->deadline_ms = given_.time->steady_ms() + time_limit.count();
+  d->on_answer = [count = &shared_->in_flight, tell = std::move(on_answer)](command_answer a) {
+    --*count;
+    tell(std::move(a));
+  };
+  shared_->dispatcher.deliver(std::move(d));
+}
+
+// ---- among other shards
+
+void node::skip_to(std::uint64_t next_offset) {
+  if (!started_ || stopped_ || journal_->durable() >= next_offset) return;
+  journal_->append({.record = shared_->new_record({}), .not_before = next_offset - 1});
+}
+
+void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
+  if (messages.context >= system().contexts.size()) return;
+  send_to(shared_->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
+}
+
+void node::take_receipt(const batch_receipt& r) {
+  const auto lane = storage::lane_to_shard(r.context, r.to);
+  if (r.context >= system().contexts.size() || r.to >= settings_.place.shards) return;
+  send_to(shared_->directory.relay(lane).get(), r);
+}
+
+// ---- subscribe
+
+std::unique_ptr<subscription> node::subscribe(std::function<void()> wake) {
+  return std::make_unique<journal_subscription>(*journal_, alive_, std::move(wake));
+}
+
+std::string_view node::history() const noexcept { return shared_ ? std::string_view(shared_->history) : std::string_view(); }
+
+// ---- operating
+
+json node::inspect(std::string_view report) const {
+  if (report == "health") {
+    auto all = health_report(*shared_, *guarded_, recovered_);
+    if (copier_) all["viewCopy"] = copier_->health();
+    return all;
+  }
+  if (report == "circuitbreakers") return circuit_breakers_report(*shared_);
+  if (report == "supervisors") return supervisors_report(*shared_);
+  if (report == "books") return books_report(*shared_);
+  if (report == "contexts") return contexts_report(*shared_);
+  if (report == "deadletters") return queries_.query([&](const auto& now) { return dead_letters_report(*shared_, now); });
+  if (report == "faults") {
+    auto all = json::array();
+    for (const auto& f : faults_.all(given_.time->steady_ms())) all.push_back(to_json(f));
+    return all;
+  }
+  if (report == "cluster") return nullptr;
+  throw std::out_of_range("a node has no report '" + std::string(report) + "'");
+}
+
+json node::traces(std::string_view trace_id) const { return recent_spans(*given_.traces, trace_id); }
+
+json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
+  return queries_.query([&](const auto& now) { return causal_tree_report(*shared_, now, context, id); });
+}
+
+json node::holds(std::optional<std::uint16_t> context) const {
+  return queries_.query([&](const auto& now) { return holds_report(*shared_, now, context); });
+}
+
+json node::outbox(std::optional<std::uint16_t> context) const {
+  return queries_.query([&](const auto& now) { return outbox_report(*shared_, now, context); });
+}
+
+void node::switch_context(std::string_view name, bool running, done_handler done) {
+  if (const auto* c = system().find_context(name))
+    return send_to(root_, context_switch{c->index, {running, [tell = std::move(done)] { tell(std::nullopt); }}});
+  std::vector<std::string_view> known;
+  for (const auto& c : system().contexts) known.push_back(c.name);
+  const auto near = nearest(name, known);
+  done(rejection::not_found("There is no context '" + std::string(name) + "'" +
+                            (near.empty() ? "." : "; did you mean '" + std::string(near) + "'?")));
+}
+
+// ---- dead letters
+
+void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) {
+  std::optional<storage::dead_letter> letter;
+  {
+    const auto now = given_.store->read();  // the bytes die with it
+    if (const auto bytes = now->get(storage::table::deadletters, storage::number_key(id)))
+      letter = storage::decode_dead_letter(*bytes, shared_->types);
+  }
+  if (!letter) return done(rejection::not_found("There is no dead letter " + std::to_string(id) + "."));
+  if (const auto why = replay ? why_given_up(*shared_, id, *letter) : std::nullopt) return done(not_replayable(id, *why));
+  {
+    const std::lock_guard lock(letters_mutex_);
+    if (!letters_resolved_.insert(id).second)
+      return done(rejection::not_found("Dead letter " + std::to_string(id) + " is being resolved already."));
+  }
+  auto resolved = [this, id, tell = std::move(done)](std::optional<rejection> why) {
+    if (why) {
+      const std::lock_guard lock(letters_mutex_);
+      letters_resolved_.erase(id);
+    }
+    tell(std::move(why));
+  };
+  if (replay && letter->was == storage::letter_kind::request)
+    replay_request(id, *letter, std::move(resolved));
+  else
+    remove_letter(id, *letter, replay, std::move(resolved));
+}
+
+// Dropped, or sent again by the record that takes it away.
+void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done) {
+  const auto r = std::make_shared<storage::journal_record>();
+  r->at = given_.time->wall();
+  r->subject = letter.message.to;
+  // As its notifier's records: a notification is in no partition. Its receiver knows it again by the id that it had.
+  const bool is_notification = letter.message.ref.where.partition == storage::notification_partition;
+  r->partition = is_notification ? 0 : letter.message.ref.where.partition;
+  copy_origin(*r, letter.message);
+  r->dead_letters_removed.push_back(id);
+  if (replay) {
+    r->messages.push_back(letter.message);
+    if (is_notification) r->messages.back().first_id = letter.message.known_as();
+  }
+  const auto written = journal_->append({.record = r, .on_durable = {[done] { done(std::nullopt); }}});
+  if (!written) return done(rejection::stopped("The node is stopping."));
+  for (const auto& m : written->messages) shared_->dispatcher.dispatch(m);
+}
+
+// As its caller sent it, under its key: the same request, sent meanwhile, waits for this answer, and the record that answers it takes the
+// letter away.
+void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done) {
+  const auto key = *letter.idempotency;
+  if (!keys_->enter_alone(key)) return done(not_replayable(id, "a request with its Idempotency-Key is being handled."));
+  // Looked up again only now that no other request with this key is under way.
+  if (const auto before = answered_before(key)) {
+    for (const auto& also : keys_->leave(key)) also(*before);
+    return done(not_replayable(id, key_answered));
+  }
+  auto answer_all = [this, key, done](command_answer a) {
+    a.replayed = !a.refused;
+    for (const auto& also : keys_->leave(key)) also(a);
+    done(std::move(a.refused));
+  };
+  if (auto why = overload()) return answer_all({std::move(*why), {}, false});
+  auto d = std::make_shared<delivery>(*shared_, delivery_kind::request);
+  d->to = letter.message.to;
+  d->payload = letter.message.payload;
+  d->creates = letter.creates;
+  d->expected_version = letter.expected_version;
+  d->idempotency = key;
+  d->replays = id;
+  copy_origin(*d, letter.message);
+  submit(std::move(d), command_request().time_limit, std::move(answer_all));
+}
+
+// ---- injected faults
+
+// Where they reach what is no actor: the disk, the clock, the process.
+void node::prepare_faults() {
+  std::array<telemetry::counter, fault_kind_count> counters;
+  for (std::size_t k = 0; k < fault_kind_count; ++k)
+    counters[k] = given_.metrics->make_counter("crema_faults_fired_total", "Injected faults that struck",
+                                               {{"kind", std::string(name_of(static_cast<fault_kind>(k)))}});
+  faults_.on_strike([this, counters](const fault& f, bool worth_a_line) {
+    counters[static_cast<std::size_t>(f.asked.kind)].add();
+    if (worth_a_line)
+      telemetry::log(telemetry::level::warn, "an injected fault struck",
+                     {{"fault", std::to_string(f.id)},
+                      {"kind", std::string(name_of(f.asked.kind))},
+                      {"target", f.asked.target},
+                      {"fired", std::to_string(f.fired)}});
+    if (f.asked.kind == fault_kind::kill && given_.kill_process) given_.kill_process();
+  });
+  const auto* real = given_.time;
+  if (given_.advise_store)
+    given_.advise_store([this, real] {
+      const auto hit = faults_.at_commit(real->steady_ms());
+      return hit ? commit_fault_of(*hit) : storage::commit_fault{};
+    });
+  jumping_ = std::make_unique<jumping_clock>(*real, faults_);
+  given_.time = jumping_.get();
+}
+
+result<json> node::add_fault(const json& fields) {
+  if (!settings_.faults_enabled)
+    return rejection::not_found("Faults are not enabled on this node; start it with faults.enabled and http.managementToken set.");
+  auto f = fault_from_json(fields, *given_.system, settings_.partitions, shared_->random.next());
+  if (!f) return f.why();
+  if (f->target.is == fault_target::scope::journal && !given_.advise_store)
+    return rejection::invalid("target", "Field 'target' names the journal, but this node's store cannot be made to fail.");
+  f->id = faults_.add(*f, given_.time->steady_ms());
+  send_to(root_, faults_changed{});
+  return to_json(*f);
+}
+
+std::size_t node::remove_faults(std::optional<std::uint64_t> id) {
+  const auto removed = id ? std::size_t{faults_.remove(*id)} : faults_.clear();
+  if (removed > 0) send_to(root_, faults_changed{});
+  return removed;
+}
 
 }  // namespace crema::actors

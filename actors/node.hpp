@@ -4,16 +4,23 @@
 // stop() lets nothing more in, writes what is queued and ends all actors. Used by app/commands/served_system.cpp and by tests.
 #pragma once
 
+#include <atomic>
+#include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <set>
 #include <string>
 
+#include "actors/backups.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/faults.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
+#include "actors/stored_queries.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "behaviors/core/front_door.hpp"
@@ -24,6 +31,11 @@
 #include "storage/tables/homes.hpp"
 
 namespace crema::actors {
+
+struct delivery;
+class journal;
+struct services;
+class view_copier;
 
 /// What a node is made of; all of it outlives the node.
 struct node_dependencies {
@@ -42,7 +54,7 @@ struct node_dependencies {
   // Of one shard among several
   read_elsewhere read;
   reference_data::reader read_references;
-  std::function<void(const message_batch&)> send_to_shard;  ///< to whoever leads it; what is lost is sent again
+  std::function<void(const message_batch&)> send_to_shard;  ///< to its leader; what is lost is sent again
   const storage::homes* homes = nullptr;
   /// Where faults are enabled: tells `store` whom to ask before a commit ({}: nobody), and kills this process.
   std::function<void(storage::commit_adviser)> advise_store;
@@ -53,15 +65,18 @@ struct node_dependencies {
 
 class node final : public front_door {
  public:
-  node(node_dependencies parts, runtime_settings settings);
+  using done_handler = std::function<void(std::optional<rejection>)>;
+
+  node(node_dependencies given, runtime_settings settings);
   ~node() override;
 
   /// Checks the format, recovers, starts the actors. Throws storage::storage_error.
   void start();
   void stop();
   /// Backups under way end soon, refused, and leave nothing: before a stop waits for what is under way.
-  void cancel_backups();
-  /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. Whoever merges the events of all
+  void cancel_backups() { backups_.cancel(); }
+  /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. A reader that merges the events of
+  /// all
   /// shards waits for this one until then.
   void skip_to(std::uint64_t next_offset);
   /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/relay.hpp.
@@ -70,15 +85,17 @@ class node final : public front_door {
   void take_receipt(const batch_receipt& r);
 
   // front_door
-  const system_declaration& system() const noexcept override;
+  const system_declaration& system() const noexcept override { return *given_.system; }
   void ask(command_request request, answer_handler on_answer) override;
-  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
-  result<page> list(collection_ref from, const page_request& request) const override;
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
+  result<page> list(collection_ref from, const page_request& request) const override { return queries_.list(from, request); }
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
-                    const page_request& request) const override;
-  event_page events(const event_query& query) const override;
+                    const page_request& request) const override {
+    return queries_.find(from, finder, arguments, request);
+  }
+  event_page events(const event_query& query) const override { return queries_.events(query); }
   std::string_view history() const noexcept override;
-  std::uint64_t next_offset() const override;
+  std::uint64_t next_offset() const override { return queries_.next_offset(); }
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
@@ -87,28 +104,50 @@ class node final : public front_door {
   nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override;
   nlohmann::json holds(std::optional<std::uint16_t> context) const override;
   nlohmann::json outbox(std::optional<std::uint16_t> context) const override;
-  std::string metrics() const override;
-  void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) override;
-  void resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) override;
+  std::string metrics() const override { return given_.metrics->text(); }
+  void switch_context(std::string_view name, bool running, done_handler done) override;
+  void resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;
-  void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
+  void backup(const backup_request& wanted, done_handler done) override { backups_.start(wanted, std::move(done)); }
 
-  // inspect()
-  nlohmann::json health() const;
-  nlohmann::json circuit_breakers() const;
-  nlohmann::json supervisors() const;
-  nlohmann::json books() const;  ///< what must agree, and whether it does
-  nlohmann::json contexts() const;
-  nlohmann::json dead_letters() const;
-  nlohmann::json faults() const;
-
-  /// For stored_feed, and for tests that step by hand.
-  struct parts;
-  parts& inside() noexcept { return *parts_; }
+  /// It has started, and has neither stopped nor failed.
+  bool runs() const noexcept;
+  // For stored_feed, and for tests that step by hand; after start().
+  services& shared() noexcept { return *shared_; }
+  caf::actor_system& actor_system() noexcept { return *actors_; }
+  const caf::actor& root() const noexcept { return root_; }
 
  private:
-  std::unique_ptr<parts> parts_;
+  class keys_in_flight;
+
+  std::optional<command_answer> answered_before(const idempotency_key& key) const;
+  std::optional<rejection> overload() const;
+  void submit(std::shared_ptr<delivery> d, milliseconds time_limit, answer_handler on_answer);
+  void remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
+  void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
+  void prepare_faults();
+
+  node_dependencies given_;
+  const runtime_settings settings_;
+  const stored_queries queries_;
+  mutable fault_board faults_;
+  std::unique_ptr<clock> jumping_;          // stands in for the given clock where faults are enabled
+  std::unique_ptr<guarded_clock> guarded_;  // stands in front of both
+  std::unique_ptr<journal> journal_;
+  caf::actor_system_config config_;
+  std::unique_ptr<caf::actor_system> actors_;
+  std::unique_ptr<services> shared_;
+  caf::actor root_;
+  const std::unique_ptr<keys_in_flight> keys_;
+  std::atomic<bool> started_{false}, stopped_{false};
+  mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
+  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
+  backups backups_;
+  std::unique_ptr<view_copier> copier_;       // where views are copied
+  std::set<std::uint64_t> letters_resolved_;  // in this run: a letter that two operators resolve at the same moment is resolved once
+  std::mutex letters_mutex_;
+  int metrics_refresh_ = 0;
 };
 
 }  // namespace crema::actors

@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "actors/node_parts.hpp"
+#include "actors/node.hpp"
+#include "actors/runtime/services.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
 
@@ -18,11 +19,7 @@ struct awaited_notes {
   }
 };
 
-std::uint64_t term_of_writer(const stored_feed::leader& l) {
-  if (!l.here) return 0;
-  const auto& p = l.here->inside();
-  return p.started && !p.stopped && !p.journal->failed() ? l.term : 0;
-}
+std::uint64_t term_of_writer(const stored_feed::leader& l) { return l.here && l.here->runs() ? l.term : 0; }
 
 }  // namespace
 
@@ -51,15 +48,15 @@ std::uint64_t stored_feed::term() const { return term_of_writer(lead_()); }
 bool stored_feed::write_notes(std::uint64_t in_term, notes changed, std::function<void(bool)> done) {
   const auto l = lead_();
   if (in_term == 0 || term_of_writer(l) != in_term) return false;
-  auto& p = l.here->inside();
-  if (!changed.empty() && !p.given.store->has_room()) return false;
+  auto& shared = l.here->shared();
+  if (!changed.empty() && !shared.store.has_room()) return false;
   for (auto& note : changed) note.first.insert(0, storage::feed_notes_prefix);
   const auto awaited = std::make_shared<awaited_notes>();
   awaited->done = std::move(done);
   append_request request;
   request.derived.meta = std::move(changed);
   request.on_durable.emplace_back([awaited] { std::exchange(awaited->done, nullptr)(true); });
-  p.journal->append(std::move(request));
+  shared.journal.append(std::move(request));
   return true;
 }
 

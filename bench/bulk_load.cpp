@@ -23,7 +23,7 @@
 #include <string_view>
 
 #include "actors/node.hpp"
-#include "actors/node_parts.hpp"
+#include "actors/runtime/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/node_store.hpp"
@@ -148,7 +148,7 @@ class loader {
   bool complete(std::uint64_t count) {
     for (std::size_t view = 0; view < system_.views.size(); ++view)
       if (rows({true, static_cast<std::uint16_t>(view)}) < count) return false;
-    const auto& contexts = node_.inside().shared->contexts;
+    const auto& contexts = node_.shared().contexts;
     return std::all_of(contexts.begin(), contexts.end(), [](const auto& c) { return c.outbox.load() == 0; });
   }
 

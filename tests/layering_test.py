@@ -84,7 +84,7 @@ FREE = ("tests", "bench")
 # What stands inside a layer, lowest first: folders, and files beside them. Each may include itself and what stands before it; a file that is
 # not named stands above them all.
 ROOMS = {
-    "actors": ["settings", "runtime", "messaging", "entity", "background", "supervision"],
+    "actors": ["settings", "runtime", "messaging", "entity", "background", "supervision", "reports"],
     "http": ["identity", "feed", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 

@@ -47,6 +47,11 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
   return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
 }
 
+/// Under which the table `idempotency` has it.
+inline std::string_view stored_key(const idempotency_key& k) noexcept {
+  return {reinterpret_cast<const char*>(k.key.data()), k.key.size()};
+}
+
 struct services {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
            telemetry::metrics& m, telemetry::trace_ring& r, fault_board& f);

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "actors/backups.hpp"
-#include "actors/recent_spans.hpp"
+#include "actors/reports/reports.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/stored_feed.hpp"
 #include "actors/stored_queries.hpp"

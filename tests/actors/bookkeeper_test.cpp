@@ -35,11 +35,11 @@ json book_of(const json& all, const std::string& name) {
   return {};
 }
 
-std::string status_of(stepped_node& n, const std::string& book) { return book_of(n.node().books(), book).at("status"); }
+std::string status_of(stepped_node& n, const std::string& book) { return book_of(n.node().inspect("books"), book).at("status"); }
 
 /// Everything but how old it is.
 json sums_of(stepped_node& n) {
-  auto all = n.node().books();
+  auto all = n.node().inspect("books");
   for (auto& b : all["books"]) {
     b.erase("status");
     b.erase("broken");
@@ -54,10 +54,10 @@ json sums_of(stepped_node& n) {
 TEST_CASE("books: given orders that stand and one that is canceled, then every book balances, and says what it counted") {
   stepped_node n(crema::cafeteria::cafeteria(), patient());
   n.run_until_idle();
-  CHECK(n.node().books().at("at").is_null());
+  CHECK(n.node().inspect("books").at("at").is_null());
   for (const auto amt : {1000, 0, 300}) REQUIRE_FALSE(n.ask("order", {}, coffee(amt)).refused);
   REQUIRE_FALSE(n.ask("order", 1, cancel_order{}).refused);
-  const auto all = n.node().books();
+  const auto all = n.node().inspect("books");
   CHECK(all.at("status") == "balanced");
   CHECK(all.at("behind") == 0);
   CHECK(all.at("upTo") == n.node().next_offset() - 1);
@@ -74,7 +74,7 @@ TEST_CASE(
   n.advance(pending * 2);
   n.switch_context("drink", false);
   REQUIRE_FALSE(n.ask("order", {}, coffee()).refused);
-  const auto drinks = book_of(n.node().books(), "drinks");
+  const auto drinks = book_of(n.node().inspect("books"), "drinks");
   CHECK(drinks.at("status") == "pending");
   REQUIRE(drinks.at("differences").size() == 1);
   CHECK(drinks.at("differences")[0].at("of") == "order/1");
@@ -86,12 +86,12 @@ TEST_CASE(
   CHECK(status_of(n, "drinks") == "pending");
   n.advance(milliseconds(1));
   CHECK(status_of(n, "drinks") == "broken");
-  CHECK(n.node().books().at("status") == "broken");
+  CHECK(n.node().inspect("books").at("status") == "broken");
   CHECK(n.node().metrics().find("crema_books_broken{book=\"drinks\"} 1") != std::string::npos);
 
   n.switch_context("drink", true);
   n.advance(milliseconds(100));
-  CHECK(n.node().books().at("status") == "balanced");
+  CHECK(n.node().inspect("books").at("status") == "balanced");
   CHECK(n.node().metrics().find("crema_books_broken{book=\"drinks\"} 0") != std::string::npos);
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("books: given a crash before or after what was counted was written dow
     CHECK_FALSE(written());
     n.crash();
     n.switch_context("drink", false);
-    CHECK(book_of(n.node().books(), "payments").at("left").at("sum") == 5);
+    CHECK(book_of(n.node().inspect("books"), "payments").at("left").at("sum") == 5);
 
     n.advance(written_down_after);
     REQUIRE(written());
@@ -116,7 +116,7 @@ TEST_CASE("books: given a crash before or after what was counted was written dow
     n.start();
     CHECK(sums_of(n) == before);  // nothing has run yet: this is what was written down
     n.run_until_idle();
-    CHECK(n.node().books().at("status") == "balanced");
+    CHECK(n.node().inspect("books").at("status") == "balanced");
   }
 }
 
@@ -128,9 +128,9 @@ TEST_CASE("books: given a difference from an earlier run, then it is pending aga
   n.stop();
   n.clock().advance(std::chrono::hours(1));
   n.start();
-  CHECK(n.node().books().at("status") != "broken");
+  CHECK(n.node().inspect("books").at("status") != "broken");
   n.run_until_idle();
-  CHECK(n.node().books().at("status") == "balanced");
+  CHECK(n.node().inspect("books").at("status") == "balanced");
 }
 
 TEST_CASE("books: given sums that were written down wrong, then verify finds them, and made anew they are right") {
@@ -158,8 +158,8 @@ TEST_CASE("books: given sums that were written down wrong, then verify finds the
   CHECK(storage::rebuild_and_verify(*n.disk(), n.system(), quietly).clean());
   n.start();
   n.run_until_idle();
-  CHECK(n.node().books().at("status") == "balanced");
-  CHECK(book_of(n.node().books(), "payments").at("left").at("sum") == 1);
+  CHECK(n.node().inspect("books").at("status") == "balanced");
+  CHECK(book_of(n.node().inspect("books"), "payments").at("left").at("sum") == 1);
 }
 
 TEST_CASE("books: given events that break a rule, when nothing is under way, then verify says whose they are") {
@@ -186,7 +186,7 @@ TEST_CASE("books: given a bookkeeper that is killed while orders come, then noth
     n.advance(milliseconds(300));
     REQUIRE(under_way->ok());
   }
-  const auto all = n.node().books();
+  const auto all = n.node().inspect("books");
   CHECK(all.at("status") == "balanced");
   CHECK(all.at("behind") == 0);
   CHECK(book_of(all, "payments").at("left").at("sum") == 5);

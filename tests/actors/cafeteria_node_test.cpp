@@ -288,9 +288,9 @@ TEST_CASE("node: given idle aggregates, when time passes, then they sleep, and w
   stepped_node n(crema::cafeteria::cafeteria(), s);
   n.run_until_idle();
   (void)n.ask("order", {}, coffee());
-  CHECK(n.node().inside().shared->awake > 0);
+  CHECK(n.node().shared().awake > 0);
   n.advance(milliseconds(2500));
-  CHECK(n.node().inside().shared->awake == 0);
+  CHECK(n.node().shared().awake == 0);
   CHECK_FALSE(n.ask("order", 1, cancel_order{}).refused);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 0);
 }

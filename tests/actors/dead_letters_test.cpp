@@ -17,7 +17,7 @@ struct post_office : stepped_node {
   explicit post_office(actors::runtime_settings s = {}) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
   nlohmann::json letter() {
-    const auto all = node().dead_letters();
+    const auto all = node().inspect("deadletters");
     REQUIRE(all.size() == 1);
     return all[0];
   }
@@ -36,7 +36,7 @@ struct post_office : stepped_node {
     REQUIRE(why);
     CHECK(why->kind == rejection_kind::conflict);
     CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
-    CHECK(node().dead_letters().size() == 1);
+    CHECK(node().inspect("deadletters").size() == 1);
   }
   /// A request that failed so often that it is a dead letter.
   void give_up(idempotency_key key) {
@@ -77,7 +77,7 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
     n.run_until_idle();
   }
   CHECK_FALSE(n.replay());
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   const auto again = n.ask("account", {}, deposit{7, "t"}, its_key);
   CHECK(again.replayed);
   CHECK(n.row<account>("account", again.resource.id)->balance == 7);
@@ -101,7 +101,7 @@ TEST_CASE("dead letters: given a request, when it fails or is refused once more,
   }
   CHECK(n.letter()["id"] != first);
   CHECK_FALSE(n.replay());
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   check_at_rest(n);
 }
 

@@ -204,7 +204,7 @@ TEST_CASE("limits: given a disk that is behind, when the journal's queue is full
   s.journal_queue_max = 5;
   plain_node n(s);
   answers all;
-  while (n.node().inside().journal->depth() < 5) {
+  while (n.node().shared().journal.depth() < 5) {
     all.push_back(n.send("account", {}, deposit{1, "a"}));
     n.run_actors();
   }
@@ -231,12 +231,12 @@ TEST_CASE(
   CHECK(beyond->answer->refused->detail.find("data.reserveBytes") != std::string::npos);
   CHECK_FALSE(n.node().ready());
   CHECK(n.node().live());
-  CHECK(n.node().health()["storage"]["status"] == "DOWN");
+  CHECK(n.node().inspect("health")["storage"]["status"] == "DOWN");
   n.run_until_idle();
   CHECK(under_way->ok());
   plan->leave_room(true);
   CHECK(n.node().ready());
-  CHECK(n.node().health()["storage"]["status"] == "UP");
+  CHECK(n.node().inspect("health")["storage"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   check_accounts(n);
   check_at_rest(n);

@@ -84,7 +84,7 @@ TEST_CASE("escalation: given a context that fails as a whole more often than it 
 TEST_CASE("escalation: given a root supervisor that ends, then the node gives up and says so") {
   stepped_node n(test_system(), impatient());
   n.run_until_idle();
-  caf::anon_send_exit(n.node().inside().root, caf::exit_reason::kill);
+  caf::anon_send_exit(n.node().root(), caf::exit_reason::kill);
   n.run_until_idle();
   CHECK_FALSE(n.failed_with.empty());
 }

@@ -25,7 +25,7 @@ std::uint64_t add(stepped_node& n, const json& fields) {
 }
 
 std::uint64_t fired(stepped_node& n, std::uint64_t id) {
-  for (const auto& f : n.node().faults())
+  for (const auto& f : n.node().inspect("faults"))
     if (f.at("id") == id) return f.at("fired");
   return 0;
 }
@@ -53,7 +53,7 @@ TEST_CASE("faults: given a node on which they are not enabled, then none is take
   const auto refused = n.node().add_fault({{"target", "account"}, {"kind", "throw"}});
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.why().detail, Catch::Contains("faults.enabled"));
-  CHECK(n.node().faults().empty());
+  CHECK(n.node().inspect("faults").empty());
 }
 
 // ---- handlers
@@ -103,7 +103,7 @@ TEST_CASE(
   REQUIRE(p->answers == 1);
   CHECK(p->answer->refused->kind == rejection_kind::failed);
   CHECK(fired(n, id) == n.shared().settings.poison_attempts);
-  CHECK_THAT(n.node().dead_letters().at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
+  CHECK_THAT(n.node().inspect("deadletters").at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
   heal(n);
   REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
   check_accounts(n);
@@ -402,7 +402,7 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   until(20'000);
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
   CHECK(n.shared().time.jumped_ms() > 0);
-  CHECK(n.node().health()["clock"]["jumps"] == 1);
+  CHECK(n.node().inspect("health")["clock"]["jumps"] == 1);
   CHECK(fired(n, id) == 1);
   heal(n);
   until(99'000);
@@ -417,7 +417,7 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   // What was dated ahead dates nothing behind it.
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
   CHECK(n.shared().last_record_time() == n.clock().wall());
-  CHECK_FALSE(n.node().health()["clock"].contains("recordsAheadMs"));
+  CHECK_FALSE(n.node().inspect("health")["clock"].contains("recordsAheadMs"));
   check_at_rest(n);
 }
 

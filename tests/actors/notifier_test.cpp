@@ -43,7 +43,7 @@ actors::runtime_settings places(std::uint32_t n) {
 }
 
 nlohmann::json only_dead_letter(stepped_node& n) {
-  const auto all = n.node().dead_letters();
+  const auto all = n.node().inspect("deadletters");
   REQUIRE(all.size() == 1);
   return all[0];
 }
@@ -66,14 +66,14 @@ TEST_CASE("notifier: given more receivers than places who take nothing for now, 
   tell(n, "bad", 0, 10);
   tell(n, "good", 0, 5);
   CHECK(told(n) == std::vector<std::string>{"good0", "good1", "good2", "good3", "good4"});
-  CHECK(n.node().health()["notifications"]["failingReceivers"] == 10);
+  CHECK(n.node().inspect("health")["notifications"]["failingReceivers"] == 10);
   n.advance(milliseconds(300));
   tell(n, "good", 5, 6);
   CHECK(told(n).back() == "good5");
   n.sink->answers = nullptr;
   n.advance(milliseconds(1000));
   CHECK(told(n).size() == 16);
-  CHECK(n.node().health()["notifications"]["failingReceivers"] == 0);
+  CHECK(n.node().inspect("health")["notifications"]["failingReceivers"] == 0);
   check_at_rest(n);
 }
 
@@ -87,8 +87,8 @@ TEST_CASE("notifier: given receivers who refuse for good, then theirs are dead l
   tell(n, "good", 0, 1);
   n.run_until_idle();
   CHECK(told(n) == std::vector<std::string>{"good0"});
-  CHECK(n.node().dead_letters().size() == 4);
-  CHECK(n.node().dead_letters()[0]["error"] == "it answered 422");
+  CHECK(n.node().inspect("deadletters").size() == 4);
+  CHECK(n.node().inspect("deadletters")[0]["error"] == "it answered 422");
   CHECK(n.shared().contexts[desk].dead_letters == 4);
   for (int reading = 0; reading < 2; ++reading) {
     const auto metrics = n.node().metrics();
@@ -134,7 +134,7 @@ TEST_CASE("notifier: given a try too many, then it is a dead letter, replayed, i
   replay(n, letter);
   REQUIRE(n.sink->delivered.size() == 1);
   CHECK(n.sink->tries == std::map<std::string, int>{{n.sink->delivered[0].id, 4}});
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   check_at_rest(n);
 }
 
@@ -146,11 +146,11 @@ TEST_CASE("notifier: given one that is too old, then it is a dead letter, also w
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 1);
   n.advance(milliseconds(3000));
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   n.crash();
   n.run_until_idle();
   n.advance(milliseconds(1000));
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   n.advance(milliseconds(1100));
   CHECK(only_dead_letter(n)["error"] == "older than notify.ageMaxMs; at last: not now");
   check_at_rest(n);
@@ -195,8 +195,8 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   n.run_until_idle();
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 4);
-  CHECK(n.node().health()["outbox"]["status"] == "DOWN");
-  CHECK(n.node().health()["outbox"]["full"] == nlohmann::json{"desk"});
+  CHECK(n.node().inspect("health")["outbox"]["status"] == "DOWN");
+  CHECK(n.node().inspect("health")["outbox"]["full"] == nlohmann::json{"desk"});
   const auto refused = n.ask("account", {}, deposit{1, "to bad9: hello"});
   REQUIRE(refused.refused);
   CHECK(refused.refused->kind == rejection_kind::overloaded);
@@ -204,7 +204,7 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   CHECK_FALSE(n.ask("account", 1, transfer{1, "t", "l"}).refused);
   n.sink->failures_left = 0;
   n.advance(milliseconds(300));
-  CHECK(n.node().health()["outbox"]["status"] == "UP");
+  CHECK(n.node().inspect("health")["outbox"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "to good: hello"}).refused);
   check_at_rest(n);
 }

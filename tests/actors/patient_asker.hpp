@@ -14,7 +14,7 @@ namespace crema::testing {
 class patient_asker {
  public:
   patient_asker(stepped_node& n, const std::string& name) : replies_(std::make_shared<std::vector<actors::ask_reply_ptr>>()) {
-    const auto self = n.node().inside().actors->spawn<keeper>(replies_);
+    const auto self = n.node().actor_system().spawn<keeper>(replies_);
     auto d = std::make_shared<actors::delivery>(n.shared(), actors::delivery_kind::ask);
     d->to = {n.system().context_named("ledger").index, 0, name};
     d->from = {0, 1, {}};

@@ -48,7 +48,7 @@ TEST_CASE(
   CHECK(thrown("note:b") == 5);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,a,c,d,");
   CHECK(n.row<account>("account", id)->tags == "open,a,b,c,d,");
-  const auto letters = n.node().dead_letters();
+  const auto letters = n.node().inspect("deadletters");
   REQUIRE(letters.size() == 1);
   CHECK(letters[0]["context"] == "shadow");
   CHECK(letters[0]["message"] == "note");
@@ -72,19 +72,19 @@ TEST_CASE(
       n.crash();
       n.run_until_idle();
     }
-    auto letters = n.node().dead_letters();
+    auto letters = n.node().inspect("deadletters");
     REQUIRE(letters.size() == 1);
     const auto first = letters[0]["id"].get<std::uint64_t>();
     n.settle_letter(first, true);
     n.advance(milliseconds(20000));  // the back-off goes on from where it was
-    letters = n.node().dead_letters();
+    letters = n.node().inspect("deadletters");
     REQUIRE(letters.size() == 1);
     CHECK(letters[0]["id"] != first);
     always.mend();
     n.settle_letter(letters[0]["id"].get<std::uint64_t>(), true);
     n.advance(milliseconds(100));
     CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
-    CHECK(n.node().dead_letters().empty());
+    CHECK(n.node().inspect("deadletters").empty());
     check_at_rest(n);
   }
 }
@@ -96,7 +96,7 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.mend();
-  const auto letter = n.node().dead_letters()[0]["id"].get<std::uint64_t>();
+  const auto letter = n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>();
   int told = 0, refused = 0;
   for (int i = 0; i < 2; ++i) {
     n.node().resolve_dead_letter(letter, true, [&](std::optional<rejection> why) {
@@ -119,9 +119,9 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.mend();
-  n.settle_letter(n.node().dead_letters()[0]["id"].get<std::uint64_t>(), false);
+  n.settle_letter(n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>(), false);
   n.advance(milliseconds(2000));
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
   check_at_rest(n);
 }
@@ -141,8 +141,8 @@ TEST_CASE(
   CHECK(thrown("decide:x") == 5);
   CHECK(other->ok());
   CHECK(n.row<account>("account", id)->tags == "open,y,");
-  REQUIRE(n.node().dead_letters().size() == 1);
-  CHECK(n.node().dead_letters()[0]["message"] == "deposit");
+  REQUIRE(n.node().inspect("deadletters").size() == 1);
+  CHECK(n.node().inspect("deadletters")[0]["message"] == "deposit");
   check_at_rest(n);
 }
 
@@ -169,8 +169,8 @@ TEST_CASE(
   CHECK(p->answer->refused->kind == rejection_kind::failed);
   CHECK(n.row<account>("account", id)->booked == 0);
   CHECK_FALSE(n.row<ledger>("ledger", 1));
-  REQUIRE(n.node().dead_letters().size() == 1);
-  CHECK(n.node().dead_letters()[0]["message"] == "book");
+  REQUIRE(n.node().inspect("deadletters").size() == 1);
+  CHECK(n.node().inspect("deadletters")[0]["message"] == "book");
   check_at_rest(n);
 }
 
@@ -192,7 +192,7 @@ TEST_CASE(
     CHECK(n.row<shadow>("shadow", id)->sum == 106);
     CHECK(n.row<ledger>("ledger", 1)->sum == 2);
     if (std::string(name) == "note:b") CHECK(n.row<shadow>("shadow", id)->tags == "open,a,b,c,");
-    CHECK(n.node().dead_letters().empty());
+    CHECK(n.node().inspect("deadletters").empty());
     check_at_rest(n);
   }
 }
@@ -227,10 +227,10 @@ TEST_CASE(
   const auto p = n.send("account", id, transfer{7, "t", "l"});
   n.advance(milliseconds(2000));
   CHECK(p->answer->refused);
-  REQUIRE(n.node().dead_letters().size() == 1);  // the request
+  REQUIRE(n.node().inspect("deadletters").size() == 1);  // the request
   CHECK(n.row<ledger>("ledger", 1)->sum == 8);
   const auto ledger_of = [&] {
-    const auto tree = n.node().supervisors();
+    const auto tree = n.node().inspect("supervisors");
     for (const auto& c : tree["children"])
       if (c["name"] == "ledger") return c;
     return nlohmann::json();
@@ -242,7 +242,7 @@ TEST_CASE(
   CHECK(shown["lastError"] == "a fault was armed: unbook:t");
   CHECK(shown["since"].is_string());
   CHECK(shown["nextTryInMs"].get<int>() > 0);
-  CHECK(n.node().health()["undos"]["failing"] == 1);
+  CHECK(n.node().inspect("health")["undos"]["failing"] == 1);
   CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1).dump().find("its undo (unbook) failed") != std::string::npos);
 
   // What it holds open: readiness, the figure of what is under way, the hold on disk. Its aggregate goes on meanwhile.
@@ -272,7 +272,7 @@ TEST_CASE(
   n.advance(std::chrono::minutes(1));
   CHECK(n.row<ledger>("ledger", 1)->sum == 3);
   CHECK_FALSE(ledger_of().contains("undos"));
-  n.settle_letter(n.node().dead_letters()[0]["id"].get<std::uint64_t>(), false);
+  n.settle_letter(n.node().inspect("deadletters")[0]["id"].get<std::uint64_t>(), false);
   check_at_rest(n);
 }
 
@@ -360,7 +360,7 @@ TEST_CASE(
   (void)n.ask("account", id, deposit{4, "later"});
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
-  CHECK(n.node().dead_letters().empty());
+  CHECK(n.node().inspect("deadletters").empty());
   n.switch_context("ledger", true);
   n.advance(milliseconds(10000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,ask1,later,");
@@ -378,7 +378,7 @@ TEST_CASE(
   n.advance(milliseconds(20000));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,later,");
   bool listed = false;
-  for (const auto& letter : n.node().dead_letters()) listed = listed || letter["message"] == "note";
+  for (const auto& letter : n.node().inspect("deadletters")) listed = listed || letter["message"] == "note";
   CHECK(listed);
   check_at_rest(n);
 }

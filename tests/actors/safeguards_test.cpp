@@ -102,7 +102,7 @@ TEST_CASE("safeguard: given a lane that starts, when a caller came before an und
 
 TEST_CASE("safeguard: given a projector of an older epoch, when it writes, then nothing of it happens and a new one shows the event once") {
   plain_node n;
-  n.node().inside().journal->set_epoch({desk, storage::view_partition}, 1000000);
+  n.node().shared().journal.set_epoch({desk, storage::view_partition}, 1000000);
   REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
   CHECK_FALSE(n.view_row<statement>(0, 1));
   n.advance(milliseconds(2000));
@@ -115,7 +115,7 @@ TEST_CASE("safeguard: given a notifier of an older epoch, when it has delivered,
   plain_node n;
   n.sink->failures_left = 1;
   REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
-  n.node().inside().journal->set_epoch({desk, storage::notification_partition}, 1000000);
+  n.node().shared().journal.set_epoch({desk, storage::notification_partition}, 1000000);
   while (n.sink->delivered.empty()) n.pass_time(milliseconds(1)), n.run_until_idle();
   CHECK(n.rows_in(storage::table::outbox) == 1);
   n.advance(milliseconds(2000));

@@ -51,7 +51,7 @@ struct traced_node : stepped_node {
     advance(milliseconds(100));
     return **ok;
   }
-  std::vector<span> spans(const trace_context& t) { return node().inside().given.traces->recent(1000, trace_id_text(t)); }
+  std::vector<span> spans(const trace_context& t) { return node().shared().traces.recent(1000, trace_id_text(t)); }
 };
 
 const span& one(const std::vector<span>& all, std::string_view kind, std::string_view what, std::string_view where) {

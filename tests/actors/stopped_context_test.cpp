@@ -163,7 +163,7 @@ TEST_CASE("starting system: given a system that starts, when it is asked at any 
 TEST_CASE("starting system: given a system that starts, when it is ready for the first time, then every context takes requests") {
   stepped_node n(cafeteria::cafeteria(), few_partitions());
   while (!n.node().ready()) REQUIRE(n.step());
-  for (const auto& c : n.node().contexts()) CHECK(c["state"] == "running");
+  for (const auto& c : n.node().inspect("contexts")) CHECK(c["state"] == "running");
 }
 
 }  // namespace crema::stopped_context_test

@@ -60,7 +60,7 @@ class toy_supervisor : public actors::supervisor {
 struct toy_tree {
   toy_tree() : node(test_system(), impatient()) {
     node.run_until_idle();
-    root = node.node().inside().actors->spawn<toy_supervisor>(node.shared(), seen, handles);
+    root = node.node().actor_system().spawn<toy_supervisor>(node.shared(), seen, handles);
     node.run_until_idle();
     CHECK(seen == diary{"+a", "+b", "+isolated"});
     seen.clear();

@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "actors/node.hpp"
-#include "actors/node_parts.hpp"
+#include "actors/runtime/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
@@ -142,7 +142,7 @@ struct running_node {
     return sum;
   }
   bool all_settled() const {
-    const auto& contexts = node->inside().shared->contexts;
+    const auto& contexts = node->shared().contexts;
     return std::all_of(contexts.begin(), contexts.end(), [](const auto& c) { return c.outbox.load() == 0; });
   }
 
@@ -169,12 +169,12 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
         (void)n.node->list({false, 0}, {});
         (void)n.ordered_by("01");
         (void)n.node->events({});
-        (void)n.node->supervisors();
+        (void)n.node->inspect("supervisors");
         (void)n.node->metrics();
       }
     });
     std::thread killer([&] {
-      auto& shared = *n.node->inside().shared;
+      auto& shared = n.node->shared();
       for (std::uint16_t p = 0; !done; p = static_cast<std::uint16_t>((p + 1) % 16)) {
         const auto restarts = shared.contexts[1].restarts.load();
         if (const auto victim = shared.directory.partition({1, p}).get()) caf::anon_send_exit(victim, caf::exit_reason::kill);
@@ -232,7 +232,7 @@ TEST_CASE("threads: given many callers while faults come and go on links and han
         if (round % 8 == 2 || round % 8 == 6) f["delayMaxMs"] = 3;
         const auto added = n.node->add_fault(f);
         if (!added) ++not_taken;
-        while (!done && added && n.node->faults().back().at("fired") == 0) std::this_thread::yield();
+        while (!done && added && n.node->inspect("faults").back().at("fired") == 0) std::this_thread::yield();
         if (round % 3 == 2) (void)n.node->remove_faults({});
       }
     });
@@ -272,7 +272,7 @@ TEST_CASE("threads: given a database that fails now and then, while people order
       for (int i = 0; i < 100; ++i) (void)n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
     });
   for (auto& c : customers) c.join();
-  running_node::until([&] { return n.all_settled() && n.node->health().at("viewCopy").value("behind", 1) == 0; });
+  running_node::until([&] { return n.all_settled() && n.node->inspect("health").at("viewCopy").value("behind", 1) == 0; });
   n.node->stop();
   CHECK(copy->committed().events == 800);  // ordered, paid, counted, and a drink to make
   std::int64_t sold = 0;

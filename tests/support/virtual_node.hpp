@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "actors/node.hpp"
-#include "actors/node_parts.hpp"
+#include "actors/runtime/services.hpp"
 #include "behaviors/core/notification_sink.hpp"
 #include "storage/faulty/faulty_store.hpp"
 
@@ -112,7 +112,7 @@ class virtual_node {
 
   /// Runs the actors only, as far as they get without the disk.
   void run_actors() { coordinator().run(); }
-  bool commit() { return node_->inside().journal->pump(); }
+  bool commit() { return node_->shared().journal.pump(); }
   /// Until nothing is left to do at this moment.
   void run_until_idle() {
     do run_actors();
@@ -145,9 +145,9 @@ class virtual_node {
   virtual_clock& clock() { return clock_; }
   std::shared_ptr<storage::store> disk() const { return disk_; }
   const system_declaration& system() const { return system_; }
-  actors::services& shared() { return *node_->inside().shared; }
+  actors::services& shared() { return node_->shared(); }
   caf::scheduler::test_coordinator& coordinator() {
-    return dynamic_cast<caf::scheduler::test_coordinator&>(node_->inside().actors->scheduler());
+    return dynamic_cast<caf::scheduler::test_coordinator&>(node_->actor_system().scheduler());
   }
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();

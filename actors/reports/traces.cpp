@@ -5,8 +5,8 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "actors/node_parts.hpp"
-#include "actors/recent_spans.hpp"
+#include "actors/reports/reports.hpp"
+#include "actors/runtime/services.hpp"
 #include "behaviors/core/json.hpp"
 #include "storage/journal/causal_tree.hpp"
 
@@ -95,8 +95,7 @@ struct period {
 
 class tree_writer {
  public:
-  tree_writer(const system_declaration& system, span_lookup& spans, const node::parts& of, std::int64_t first_us)
-      : system_(system), spans_(spans), undos_(of.shared->undos), place_(of.settings.place), first_us_(first_us) {}
+  tree_writer(const services& shared, span_lookup& spans, std::int64_t first_us) : shared_(shared), spans_(spans), first_us_(first_us) {}
 
   json write(const std::vector<causal_step>& steps) {
     json all = json::array();
@@ -115,7 +114,7 @@ class tree_writer {
       if (s.cause != storage::step_cause::notification) add_record(j, s);
     }
     add_hop(j, hop_of(s, spans_));
-    if (s.record && s.record->held && s.shard == place_.shard) add_failing_undo(j, s.record->hold_ref());
+    if (s.record && s.record->held && s.shard == shared_.settings.place.shard) add_failing_undo(j, s.record->hold_ref());
     j["steps"] = write(s.steps);
     return j;
   }
@@ -137,7 +136,9 @@ class tree_writer {
   }
 
   // Among the events of all shards.
-  std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept { return sequence * place_.shards + shard; }
+  std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept {
+    return sequence * shared_.settings.place.shards + shard;
+  }
 
   void add_record(json& j, const causal_step& s) const {
     const auto& r = *s.record;
@@ -152,44 +153,57 @@ class tree_writer {
   }
 
   void add_failing_undo(json& j, const storage::outbox_ref& ref) const {
-    const auto undo = undos_.find(ref);
+    const auto undo = shared_.undos.find(ref);
     if (!undo || undo->tries == 0) return;
     j["notes"].push_back("its undo (" + undo->command + ") failed " + std::to_string(undo->tries) +
                          " times and is tried again: " + undo->last_error);
   }
 
-  std::string name_of(const storage::address& a) const { return aggregate_name(system_.contexts[a.context].name, a.id); }
+  std::string name_of(const storage::address& a) const { return aggregate_name(shared_.system.contexts[a.context].name, a.id); }
 
-  const system_declaration& system_;
+  const services& shared_;
   span_lookup& spans_;
-  const pending_undos& undos_;
-  const shard_place place_;
   const std::int64_t first_us_;
 };
 
 }  // namespace
 
-json node::traces(std::string_view trace_id) const { return recent_spans(*parts_->given.traces, trace_id); }
-
-json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
-  const auto& p = *parts_;
-  const auto forest = p.queries.query([&](const auto& now) {
-    const auto [here, count] = p.settings.place;
-    std::vector<std::unique_ptr<storage::snapshot>> others(count);
-    std::vector<const storage::snapshot*> shards(count, &now);
-    for (shard_id s = 0; s < count; ++s)
-      if (s != here) shards[s] = (others[s] = p.given.homes->state_of(s).read()).get();
-    return storage::read_causal_forest(shards, here, p.settings.partitions, p.shared->types, context, id);
-  });
+json causal_tree_report(const services& shared, const storage::snapshot& now, std::uint16_t context, std::uint64_t id) {
+  const auto [here, count] = shared.settings.place;
+  std::vector<std::unique_ptr<storage::snapshot>> others(count);
+  std::vector<const storage::snapshot*> shards(count, &now);
+  for (shard_id s = 0; s < count; ++s)
+    if (s != here) shards[s] = (others[s] = shared.homes->state_of(s).read()).get();
+  const auto forest = storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
   if (!forest) return {};
-  span_lookup spans(*p.given.traces);
+  span_lookup spans(shared.traces);
   period all;
   all.take_in(forest->roots, spans);
-  return {{"aggregate", system().contexts[context].name + "/" + std::to_string(id)},
+  return {{"aggregate", shared.system.contexts[context].name + "/" + std::to_string(id)},
           {"startedAt", to_iso_text({all.first_us / 1000})},
           {"durationMs", static_cast<double>(all.last_us - all.first_us) / 1000},
           {"complete", forest->complete},
-          {"steps", tree_writer(system(), spans, p, all.first_us).write(forest->roots)}};
+          {"steps", tree_writer(shared, spans, all.first_us).write(forest->roots)}};
+}
+
+json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node) {
+  json all = json::array();
+  for (const auto& s : ring.recent(1000, trace_id)) {
+    json j{{"traceId", trace_id_text(s.context)},
+           {"spanId", span_id_text(s.context.span_id)},
+           {"kind", s.kind},
+           {"name", s.what},
+           {"startUs", s.start_us},
+           {"durationUs", s.duration_us},
+           {"failed", s.failed}};
+    if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
+    if (!node.empty()) j["node"] = node;
+    if (!s.note.empty()) j["note"] = s.note;
+    if (!s.where.empty()) j["aggregate"] = aggregate_name(s.where, s.id);
+    all.push_back(std::move(j));
+  }
+  if (all.empty() && !trace_id.empty()) return {};
+  return {{"spans", all}};
 }
 
 }  // namespace crema::actors

@@ -1,13 +1,14 @@
-// What is open in a node, why, and since when: steps that may yet be taken back, and durable messages that nobody has consumed.
+// What is open in a node, why, and since when: steps that may yet be taken back, durable messages that nobody has consumed, dead letters.
 //
-// Runs on the caller's thread, on one short snapshot. What a commit has not reached yet is left out: it has not waited.
+// Reads one short snapshot. What a commit has not reached yet is left out: it has not waited.
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <tuple>
 
-#include "actors/node_parts.hpp"
+#include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "actors/runtime/services.hpp"
 #include "behaviors/core/json.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -74,7 +75,7 @@ stored_message_ptr decode(std::string_view bytes, const type_catalog& types) {
   return std::make_shared<const storage::stored_message>(decode_waiting(bytes, types));
 }
 
-// Who handles one after the other: an aggregate, or the receiver of notifications.
+// What takes its messages one after the other: an aggregate, or the receiver of notifications.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
   return std::to_string(m.to.context) + "/" + (n != nullptr ? n->to : m.to.key.empty() ? std::to_string(m.to.id) : m.to.key);
@@ -92,16 +93,16 @@ void mark_those_behind_another(std::vector<waiting>& all) {
 
 class lister {
  public:
-  lister(const node::parts& p, const storage::snapshot& now) : p_(p), now_(now) {}
+  lister(const services& shared, const storage::snapshot& now) : shared_(shared), now_(now) {}
 
   // What is known of it without reading it.
   waiting look_at(const storage::outbox_ref& ref) const {
     waiting w{reason::on_its_way, ref};
-    if (const auto undo = p_.shared->undos.find(ref))
+    if (const auto undo = shared_.undos.find(ref))
       w.failed = {undo->tries, undo->last_error, undo->next_try_ms};
-    else if (const auto failed = p_.shared->failed.find(ref))
+    else if (const auto failed = shared_.failed.find(ref))
       w.failed = *failed;
-    const auto& context = p_.shared->contexts[ref.where.context];
+    const auto& context = shared_.contexts[ref.where.context];
     if (!context.running && context.has_run)
       w.why = reason::context_stopped;
     else if (w.failed.tries > 0)
@@ -113,7 +114,7 @@ class lister {
     std::vector<waiting> all;
     for (const auto& ref : oldest_messages(now_, context)) all.push_back(look_at(ref));
     choose(all);
-    for (auto& w : all) w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref)).value(), p_.shared->types);
+    for (auto& w : all) w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref)).value(), shared_.types);
     mark_those_behind_another(all);
     std::sort(all.begin(), all.end(), goes_first);
     add_timers(all, context);
@@ -127,13 +128,13 @@ class lister {
     j["to"] = aggregate(m.to.context, m.to.id);
     j["message"] = m.payload.type().name;
     if (m.due_ms > 0) j["dueAt"] = to_iso_text({m.due_ms});
-    if (const auto put = storage::read_record(now_, w.ref.id.sequence, p_.shared->types)) j["since"] = to_iso_text(put->at);
+    if (const auto put = storage::read_record(now_, w.ref.id.sequence, shared_.types)) j["since"] = to_iso_text(put->at);
     return j;
   }
 
   /// Null: it is not on disk yet.
   json shown_hold(const waiting& w) const {
-    const auto record = storage::read_record(now_, w.ref.id.sequence, p_.shared->types);
+    const auto record = storage::read_record(now_, w.ref.id.sequence, shared_.types);
     if (!record || !record->held) return {};
     auto j = common_fields(w);
     j["aggregate"] = aggregate(w.step.whose.context, w.step.whose.id);
@@ -149,7 +150,7 @@ class lister {
     const auto at = now_.open(storage::table::timers);
     int read = 0;
     for (bool there = at->seek({}); there && all.size() < listed_max && read < timers_read_max; there = at->next(), ++read) {
-      const auto m = decode(at->value(), p_.shared->types);
+      const auto m = decode(at->value(), shared_.types);
       if (!context || m->to.context == *context) all.push_back({reason::not_due, m->ref, {}, {}, m});
     }
   }
@@ -159,55 +160,96 @@ class lister {
     if (w.why != reason::failing) return j;
     j["tries"] = w.failed.tries;
     j["lastError"] = w.failed.last_error;
-    const auto next_try_in = w.failed.next_try_ms - p_.given.time->steady_ms();
+    const auto next_try_in = w.failed.next_try_ms - shared_.time.steady_ms();
     if (next_try_in > 0) j["nextTryInMs"] = next_try_in;
     return j;
   }
 
-  std::string aggregate(std::uint16_t context, std::uint64_t id) const {
-    return aggregate_name(p_.given.system->contexts[context].name, id);
-  }
+  std::string aggregate(std::uint16_t context, std::uint64_t id) const { return aggregate_name(shared_.system.contexts[context].name, id); }
 
-  const node::parts& p_;
+  const services& shared_;
   const storage::snapshot& now_;
 };
 
-}  // namespace
-
-json node::holds(std::optional<std::uint16_t> context) const {
-  const auto& p = *parts_;
-  return p.queries.query([&](const auto& now) {
-    const lister list(p, now);
-    std::vector<waiting> all;
-    for (const auto& step : p.shared->holds.all()) {
-      if (context && step.whose.context != *context) continue;
-      const bool undone = p.shared->undos.find(step.ref).has_value();
-      all.push_back(undone ? list.look_at(step.ref) : waiting{reason::asker_under_way, step.ref});
-      all.back().step = step;
-    }
-    const auto open = all.size();
-    choose(all);
-    json rows = json::array();
-    for (const auto& w : all)
-      if (auto row = list.shown_hold(w); !row.is_null()) rows.push_back(std::move(row));
-    return json{{"holds", std::move(rows)}, {"more", open - all.size()}};
-  });
+json fields_of(const value& v) {
+  std::string text = "{";
+  append_json_fields(text, v.type(), v.data());
+  return json_or_throw(text + "}");
 }
 
-json node::outbox(std::optional<std::uint16_t> context) const {
-  const auto& p = *parts_;
-  return p.queries.query([&](const auto& now) {
-    const lister list(p, now);
-    json rows = json::array();
-    for (const auto& w : list.messages(context)) rows.push_back(list.shown(w));
-    std::int64_t more = 0;
-    if (rows.size() == listed_max) {
-      for (const auto& c : p.given.system->contexts)
-        if (!context || c.index == *context) more += p.shared->contexts[c.index].all_waiting();
-      more = std::max<std::int64_t>(0, more - static_cast<std::int64_t>(listed_max));
-    }
-    return json{{"messages", std::move(rows)}, {"more", more}};
-  });
+json json_of(const services& shared, std::uint64_t id, const storage::dead_letter& d) {
+  constexpr std::string_view kinds[] = {"message", "request", "ask"};
+  const auto given_up = why_given_up(shared, id, d);
+  json j{{"id", id},
+         {"context", shared.system.contexts[d.message.to.context].name},
+         {"aggregate", d.message.to.id},
+         {"kind", kinds[static_cast<std::size_t>(d.was)]},
+         {"message", d.message.payload.type().name},
+         {"fields", fields_of(d.message.payload)},
+         {"state", given_up ? "given up" : "replayable"},
+         {"error", d.error},
+         {"attempts", d.attempts},
+         {"at", to_iso_text(d.at)},
+         {"traceId", trace_id_text(d.message.trace)}};
+  if (given_up) j["reason"] = *given_up;
+  return j;
+}
+
+}  // namespace
+
+json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context) {
+  const lister list(shared, now);
+  std::vector<waiting> all;
+  for (const auto& step : shared.holds.all()) {
+    if (context && step.whose.context != *context) continue;
+    const bool undone = shared.undos.find(step.ref).has_value();
+    all.push_back(undone ? list.look_at(step.ref) : waiting{reason::asker_under_way, step.ref});
+    all.back().step = step;
+  }
+  const auto open = all.size();
+  choose(all);
+  json rows = json::array();
+  for (const auto& w : all)
+    if (auto row = list.shown_hold(w); !row.is_null()) rows.push_back(std::move(row));
+  return {{"holds", std::move(rows)}, {"more", open - all.size()}};
+}
+
+json outbox_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context) {
+  const lister list(shared, now);
+  json rows = json::array();
+  for (const auto& w : list.messages(context)) rows.push_back(list.shown(w));
+  std::int64_t more = 0;
+  if (rows.size() == listed_max) {
+    for (const auto& c : shared.system.contexts)
+      if (!context || c.index == *context) more += shared.contexts[c.index].all_waiting();
+    more = std::max<std::int64_t>(0, more - static_cast<std::int64_t>(listed_max));
+  }
+  return {{"messages", std::move(rows)}, {"more", more}};
+}
+
+// ---- dead letters
+
+// Sent again, a request or an ask may do what its caller has had done since, by asking again.
+std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
+  if (letter.was == storage::letter_kind::message) return std::nullopt;
+  if (letter.was == storage::letter_kind::ask) return "it is an ask, whose asker was answered and whose chain was undone.";
+  if (!letter.idempotency) return "it is a request without an Idempotency-Key, so nobody knows whether its caller has asked again.";
+  const auto now = shared.store.read();
+  if (shared.forgets_key(letter.at, id) || storage::key_may_be_forgotten(*now, id, letter.at))
+    return "its Idempotency-Key is older than runtime.idempotencyHours, so nobody knows whether its caller has asked again.";
+  try {
+    if (now->get(storage::table::idempotency, stored_key(*letter.idempotency))) return key_answered;
+  } catch (const std::exception& e) { return std::string("what was answered under its Idempotency-Key cannot be read: ") + e.what(); }
+  return std::nullopt;
+}
+
+json dead_letters_report(const services& shared, const storage::snapshot& now) {
+  constexpr std::size_t letters_listed_max = 1000;
+  json all = json::array();
+  const auto at = now.open(storage::table::deadletters);
+  for (bool there = at->seek({}); there && all.size() < letters_listed_max; there = at->next())
+    all.push_back(json_of(shared, storage::tail_number(at->key()), storage::decode_dead_letter(at->value(), shared.types)));
+  return all;
 }
 
 }  // namespace crema::actors

@@ -1,0 +1,48 @@
+// What a node tells operators, as the documents under /actuator have it. Each is made on the caller's thread, from what the actors show
+// of themselves (actors/runtime/status.hpp) and from what is committed.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "actors/runtime/clock.hpp"
+#include "base/telemetry/trace.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+struct services;
+
+/// "order/11". Of one that has no number yet only the context: its key may be somebody's phone number.
+inline std::string aggregate_name(std::string_view context, std::uint64_t id) {
+  return id == 0 ? std::string(context) : std::string(context) + "/" + std::to_string(id);
+}
+
+// ---- health.cpp
+nlohmann::json health_report(const services& shared, const guarded_clock& time, bool recovered);
+nlohmann::json circuit_breakers_report(const services& shared);
+nlohmann::json supervisors_report(const services& shared);
+nlohmann::json contexts_report(const services& shared);
+nlohmann::json books_report(services& shared);  ///< what must agree, and whether it does
+/// To be called before metrics are read: sets those that are cheaper to read than to keep.
+std::function<void()> metrics_sampler(services& shared, const guarded_clock& time);
+
+// ---- waiting.cpp
+nlohmann::json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
+nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
+nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now);
+/// Why a dead letter must not be replayed; nothing: it may.
+std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
+inline constexpr const char* key_answered = "its Idempotency-Key has been answered since; the caller has asked again.";
+
+// ---- traces.cpp
+/// `trace_id` as trace_ring::recent has it. Null where there is nothing of that trace. `node`: where they were recorded, in a cluster.
+nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node = {});
+nlohmann::json causal_tree_report(const services& shared, const storage::snapshot& now, std::uint16_t context, std::uint64_t id);
+
+}  // namespace crema::actors
