@@ -1,33 +1,17 @@
 import { texts } from "../core/texts";
 
 /** The names of the console's pages. What a page itself says is in its own texts. */
-export const say = texts(
-  {
-    overview: "Overview",
-    books: "Books",
-    supervision: "Supervision",
-    contexts: "Contexts",
-    faults: "Faults and drills",
-    trace: "Trace",
-    stuck: "Stuck?",
-    events: "Events",
-    groups: "Consumer groups",
-    data: "Data",
-    cluster: "Cluster",
-    settings: "Settings",
-  },
-  {
-    overview: "개요",
-    books: "장부",
-    supervision: "감독",
-    contexts: "컨텍스트",
-    faults: "장애와 훈련",
-    trace: "추적",
-    stuck: "막혔나요?",
-    events: "이벤트",
-    groups: "컨슈머 그룹",
-    data: "데이터",
-    cluster: "클러스터",
-    settings: "설정",
-  },
-);
+export const say = texts({
+  overview: ["Overview", "개요"],
+  books: ["Books", "장부"],
+  supervision: ["Supervision", "감독"],
+  contexts: ["Contexts", "컨텍스트"],
+  faults: ["Faults and drills", "장애와 훈련"],
+  trace: ["Trace", "추적"],
+  stuck: ["Stuck?", "막혔나요?"],
+  events: ["Events", "이벤트"],
+  groups: ["Consumer groups", "컨슈머 그룹"],
+  data: ["Data", "데이터"],
+  cluster: ["Cluster", "클러스터"],
+  settings: ["Settings", "설정"],
+});

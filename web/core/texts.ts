@@ -4,16 +4,12 @@ import { language } from "./preferences";
 
 type Values = Readonly<Record<string, string | number>>;
 
-/** A text by its name, in the reader's language. `{name}` in it stands for a value. */
-export type Say<Name extends string> = (name: Name, values?: Values) => string;
-
-/** Both languages have the same names: the compiler tells which one is missing. */
-export function texts<const English extends Readonly<Record<string, string>>>(
-  en: English,
-  ko: Readonly<Record<keyof English, string>>,
-): Say<keyof English & string> {
-  return (name, values = {}) => {
-    const text = language.value === "ko" ? ko[name] : en[name];
-    return (text as string).replace(/\{(\w+)\}/g, (whole, key) => String(values[key] ?? whole));
+/** Returns what says a text by its name, in the reader's language. `{name}` in a text stands for a value. */
+export function texts<Name extends string>(all: Readonly<Record<Name, readonly [english: string, korean: string]>>) {
+  return (name: Name, values: Values = {}): string => {
+    const [english, korean] = all[name];
+    return (language.value === "ko" ? korean : english).replace(/\{(\w+)\}/g, (whole, key) =>
+      String(values[key] ?? whole),
+    );
   };
 }

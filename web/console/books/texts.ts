@@ -2,44 +2,39 @@ import { language } from "../../core/preferences";
 import { texts } from "../../core/texts";
 import type { Book } from "../answers";
 
-export const say = texts(
-  {
-    about: "The node counts both sides of each book while it works. They must agree, whatever fails meanwhile.",
-    allAgree: "Everything agrees.",
-    someBroken: "Books that do not agree: {count} of {all}. Open a difference to see what happened.",
-    somePending: "Books with something under way: {count} of {all}. They agree when it is done.",
-    upTo: "Counted up to event {event}",
-    behind: "{count} more to count",
-    agrees: "agrees",
-    pending: "{count} under way",
-    broken: "{count} do not agree",
-    underWay: "under way",
-    where: "Where",
-    since: "Since",
-    more: "{count} more",
-    pendingMeans: "What differs for less than {seconds} s is under way: a payment is a moment older than its order.",
-    tryToBreak: "Try to break it",
-    noBooks: "This system keeps no books. Its declaration can name what must agree.",
-  },
-  {
-    about: "노드가 일하는 동안 각 장부의 양쪽을 함께 셉니다. 중간에 무엇이 실패하더라도 양쪽은 일치해야 합니다.",
-    allAgree: "모두 일치합니다.",
-    someBroken: "일치하지 않는 장부: {all}개 중 {count}개. 아래 차이를 열면 무슨 일이 있었는지 볼 수 있습니다.",
-    somePending: "진행 중인 일이 있는 장부: {all}개 중 {count}개. 끝나면 일치합니다.",
-    upTo: "이벤트 {event}번까지 집계",
-    behind: "집계 대기 {count}건",
-    agrees: "일치",
-    pending: "{count}건 진행 중",
-    broken: "{count}건 불일치",
-    underWay: "진행 중",
-    where: "대상",
-    since: "발생",
-    more: "외 {count}건",
-    pendingMeans: "차이가 {seconds}초 미만이면 진행 중입니다. 결제는 주문보다 조금 먼저 기록됩니다.",
-    tryToBreak: "직접 깨뜨려 보기",
-    noBooks: "이 시스템에는 장부가 없습니다. 무엇이 일치해야 하는지 시스템 선언에 적을 수 있습니다.",
-  },
-);
+export const say = texts({
+  about: [
+    "The node counts both sides of each book while it works. They must agree, whatever fails meanwhile.",
+    "노드가 일하는 동안 각 장부의 양쪽을 함께 셉니다. 중간에 무엇이 실패하더라도 양쪽은 일치해야 합니다.",
+  ],
+  allAgree: ["Everything agrees.", "모두 일치합니다."],
+  someBroken: [
+    "Books that do not agree: {count} of {all}. Open a difference to see what happened.",
+    "일치하지 않는 장부: {all}개 중 {count}개. 아래 차이를 열면 무슨 일이 있었는지 볼 수 있습니다.",
+  ],
+  somePending: [
+    "Books with something under way: {count} of {all}. They agree when it is done.",
+    "진행 중인 일이 있는 장부: {all}개 중 {count}개. 끝나면 일치합니다.",
+  ],
+  upTo: ["Counted up to event {event}", "이벤트 {event}번까지 집계"],
+  behind: ["{count} more to count", "집계 대기 {count}건"],
+  agrees: ["agrees", "일치"],
+  pending: ["{count} under way", "{count}건 진행 중"],
+  broken: ["{count} do not agree", "{count}건 불일치"],
+  underWay: ["under way", "진행 중"],
+  where: ["Where", "대상"],
+  since: ["Since", "발생"],
+  more: ["{count} more", "외 {count}건"],
+  pendingMeans: [
+    "What differs for less than {seconds} s is under way: a payment is a moment older than its order.",
+    "차이가 {seconds}초 미만이면 진행 중입니다. 결제는 주문보다 조금 먼저 기록됩니다.",
+  ],
+  tryToBreak: ["Try to break it", "직접 깨뜨려 보기"],
+  noBooks: [
+    "This system keeps no books. Its declaration can name what must agree.",
+    "이 시스템에는 장부가 없습니다. 무엇이 일치해야 하는지 시스템 선언에 적을 수 있습니다.",
+  ],
+});
 
 // By the sentence itself: where a declaration changes it, its own words are shown until they are translated, too.
 const korean: Readonly<Record<string, string>> = {
