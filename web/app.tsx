@@ -1,22 +1,23 @@
 // Starts the pages: finds out which system this is and who reads, and shows the page that the address names.
 
-import "./style.css";
+import "./style.css"; // first: the styles of parts and pages override it
 import { type ComponentType, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { consolePages } from "./console/pages";
 import { applyPreferences } from "./core/preferences";
 import { place, startRouter } from "./core/router";
 import { awaitSession, session, shareSession } from "./core/session";
-import { pagesOfSystem, systemName } from "./core/system";
-import { findPage, type Page, type PageProps } from "./pages";
+import { systemName } from "./core/site";
+import { findPage, type Page, type PageProps, pagesOfSystem } from "./pages";
 import { Frame } from "./parts/frame";
 import { Empty, Loading } from "./parts/shown";
 import { say } from "./parts/texts";
-import { welcomePages } from "./welcome/pages";
 import { SignIn } from "./welcome/sign_in";
+import { say as sayWelcome } from "./welcome/texts";
 
+const welcome: Page = { path: "", title: () => sayWelcome("welcome"), load: () => import("./welcome/welcome") };
 const menus = [
-  { title: systemName, pages: [...welcomePages, ...pagesOfSystem()] },
+  { title: systemName, pages: [welcome, ...pagesOfSystem] },
   { title: say("console"), pages: consolePages },
 ];
 const pages = menus.flatMap(menu => menu.pages);
@@ -36,7 +37,7 @@ function Present({ page, rest }: { page: Page; rest: string }) {
     page
       .load()
       .catch(beginAnew)
-      .then(Draw => wanted && setLoaded({ page, Draw }));
+      .then(({ default: Draw }) => wanted && setLoaded({ page, Draw }));
     return () => {
       wanted = false;
     };
@@ -47,13 +48,7 @@ function Present({ page, rest }: { page: Page; rest: string }) {
 function App() {
   const now = session.value;
   const found = findPage(pages, place.value.path);
-  if (!now) return <Frame menus={[]}>{<Loading />}</Frame>;
-  if (now.asks && !now.signedIn)
-    return (
-      <Frame menus={[]}>
-        <SignIn />
-      </Frame>
-    );
+  if (!now || (now.asks && !now.signedIn)) return <Frame menus={[]}>{now ? <SignIn /> : <Loading />}</Frame>;
   return <Frame menus={menus}>{found ? <Present {...found} /> : <Empty>{say("notFound")}</Empty>}</Frame>;
 }
 

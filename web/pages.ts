@@ -1,6 +1,9 @@
 // Every page there is: its address, its name in the menu, who has a use for it, and the file that draws it, loaded when it is first shown.
 
+import ofSystems from "pages of systems";
 import type { ComponentType } from "preact";
+import { hasRole } from "./core/session";
+import { systemName } from "./core/site";
 
 export interface PageProps {
   /** What stands in the address behind the page's own path: "order/11" of console/trace/order/11. */
@@ -10,12 +13,18 @@ export interface PageProps {
 export interface Page {
   readonly path: string;
   readonly title: () => string;
-  readonly load: () => Promise<ComponentType<PageProps>>;
+  readonly load: () => Promise<{ default: ComponentType<PageProps> }>;
   /** Roles that have a use for it; none: everybody. */
   readonly roles?: readonly string[];
   /** Not in the menu: other pages lead there. */
   readonly unlisted?: boolean;
 }
+
+/** Those of behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
+export const pagesOfSystem: readonly Page[] = ofSystems[systemName] ?? [];
+
+/** Whether the reader is shown a link to it. */
+export const isListed = ({ unlisted, roles }: Page) => !unlisted && (!roles || hasRole(...roles));
 
 /** The page whose path begins the address, and what is behind it. */
 export function findPage(pages: readonly Page[], path: string): { page: Page; rest: string } | undefined {

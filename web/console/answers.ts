@@ -37,3 +37,10 @@ export type ClusterNode = Schemas["clusterNode"];
 
 export type Setting = Schemas["setting"];
 export type FigureHistory = Schemas["history"];
+
+export type Info = Schemas["info"];
+export type Fault = Schemas["fault"];
+export type DeadLetter = Schemas["deadLetter"];
+export type Outbox = Schemas["outbox"];
+export type Holds = Schemas["holds"];
+export type Spans = Schemas["spans"];

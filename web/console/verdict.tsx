@@ -3,13 +3,13 @@
 import type { ComponentChildren } from "preact";
 import "./verdict.css";
 
-interface Props {
+export interface VerdictProps {
   readonly tone: "good" | "busy" | "bad";
   readonly text: string;
   readonly children?: ComponentChildren;
 }
 
-export function Verdict({ tone, text, children }: Props) {
+export function Verdict({ tone, text, children }: VerdictProps) {
   return (
     <div class={`verdict ${tone}`}>
       <p role="status">

@@ -1,17 +1,22 @@
 // What a system has, read from its OpenAPI document: collections with their fields, finders and commands. Pure; knows no word of any
 // domain, so a context that somebody adds tomorrow has its pages.
 
-export type Value = string | number | boolean | null;
+import type { Value } from "./edits";
 
-export interface FieldType {
+/** What a field takes, by the names that an <input> has for it. */
+export interface Limits {
+  readonly min?: number;
+  readonly max?: number;
+  /** Numbers: "any" for decimals. */
+  readonly step?: number | "any";
+  readonly minLength?: number;
+  readonly maxLength?: number;
+}
+
+export interface FieldType extends Limits {
   readonly name: string;
   readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo";
   readonly required: boolean;
-  readonly min?: number;
-  readonly max?: number;
-  readonly step?: "any";
-  readonly minLength?: number;
-  readonly maxLength?: number;
   readonly choices?: readonly string[];
   readonly meaning?: string;
   readonly example?: string;
@@ -28,7 +33,7 @@ export interface Command {
   readonly example?: Readonly<Record<string, unknown>>;
 }
 
-export interface Finder {
+interface Finder {
   readonly name: string;
   readonly fields: readonly FieldType[];
 }
@@ -140,96 +145,73 @@ function fieldOf(name: string, described: Schema, required: boolean): FieldType 
   };
 }
 
-class Reader {
-  constructor(private readonly document: Document) {}
+/** The schema of what is answered, or sent. */
+const schemaIn = (content: Content | undefined) => Object.values(content ?? {})[0]?.schema;
 
-  declaration(): Declaration {
-    const event = this.document.components.schemas.event?.properties ?? {};
-    const texts = (name: string) => (event[name]?.["x-extensible-enum"] ?? []).map(String);
-    return {
-      collections: Object.keys(this.document.paths).flatMap(path => this.collectionAt(path)),
-      contexts: texts("context"),
-      eventTypes: [...new Set(texts("eventType"))],
-    };
-  }
+/** The name of the schema that one refers to. */
+const nameOf = (schema: Schema | undefined) => schema?.$ref?.split("/").at(-1);
 
-  private operation(path: string, method: Method): Operation | undefined {
-    return this.document.paths[path]?.[method];
-  }
-
-  /** The name under which what is answered, or sent, is described. */
-  private static nameIn(content: Content | undefined): string | undefined {
-    return Object.values(content ?? {})[0]
-      ?.schema.$ref?.split("/")
-      .at(-1);
-  }
-
-  // A collection is what has pages, and rows by their numbers.
-  private collectionAt(path: string): Collection[] {
-    const name = path.slice(1);
-    const singular = Reader.nameIn(this.operation(`${path}/{id}`, "get")?.responses["200"]?.content);
-    const row = singular === undefined ? undefined : this.document.components.schemas[singular];
-    if (singular === undefined || !row || name.includes("/") || !(`${name}Page` in this.document.components.schemas))
-      return [];
-    const order = row.required ?? [];
-    return [
-      {
-        name,
-        singular,
-        fields: order.flatMap(field => {
-          const schema = row.properties?.[field];
-          return schema ? [fieldOf(field, schema, false)] : [];
-        }),
-        finders: this.findersOf(path),
-        commands: [
-          ...this.commandsOf(path, "POST", order),
-          ...this.commandsOf(`${path}/{id}`, "PATCH", order),
-          ...this.commandsOf(`${path}/{id}`, "PUT", order),
-        ],
-        canRemove: this.operation(`${path}/{id}`, "delete") !== undefined,
-        hasHistory: this.operation(`${path}/{id}/events`, "get") !== undefined,
-      },
-    ];
-  }
-
-  private findersOf(path: string): Finder[] {
-    const beginning = `${path}/search/`;
-    return Object.keys(this.document.paths)
-      .filter(other => other.startsWith(beginning))
-      .map(other => ({
-        name: other.slice(beginning.length),
-        fields: (this.operation(other, "get")?.parameters ?? []).flatMap(({ in: place, name, required, schema }) =>
-          place === "query" && name && required && schema ? [fieldOf(name, schema, true)] : [],
-        ),
-      }));
-  }
-
-  private commandsOf(path: string, method: Command["method"], order: readonly string[]): Command[] {
-    const operation = this.operation(path, method.toLowerCase() as Method);
-    const body = Object.values(operation?.requestBody?.content ?? {})[0]?.schema;
-    return (body?.anyOf ?? (body ? [body] : [])).flatMap(({ $ref }) => {
-      const name = $ref?.split("/").at(-1);
-      const schema = name === undefined ? undefined : this.document.components.schemas[name];
-      return name !== undefined && schema ? [this.command(name, method, schema, order)] : [];
-    });
-  }
-
-  private command(name: string, method: Command["method"], schema: Schema, order: readonly string[]): Command {
-    const { properties = {}, required = [] } = schema;
-    const status = properties.status?.const;
-    const example = schema.examples?.[0] as Command["example"];
-    const place = (field: string) => (order.includes(field) ? order.indexOf(field) : order.length);
-    return {
-      name,
-      method,
-      ...(typeof status === "string" && { status }),
-      ...(example && { example }),
-      fields: Object.entries(properties)
-        .filter(([, field]) => !field.readOnly && field.const === undefined)
-        .map(([field, type]) => fieldOf(field, type, required.includes(field)))
-        .sort((a, b) => place(a.name) - place(b.name)),
-    };
-  }
+function commandOf(name: string, method: Command["method"], schema: Schema, order: readonly string[]): Command {
+  const { properties = {}, required = [] } = schema;
+  const status = properties.status?.const;
+  const example = schema.examples?.[0] as Command["example"];
+  const place = (field: string) => (order.includes(field) ? order.indexOf(field) : order.length);
+  return {
+    name,
+    method,
+    ...(typeof status === "string" && { status }),
+    ...(example && { example }),
+    fields: Object.entries(properties)
+      .filter(([, field]) => !field.readOnly && field.const === undefined)
+      .map(([field, type]) => fieldOf(field, type, required.includes(field)))
+      .sort((a, b) => place(a.name) - place(b.name)),
+  };
 }
 
-export const readDeclaration = (document: Document): Declaration => new Reader(document).declaration();
+function findersOf({ paths }: Document, path: string): Finder[] {
+  const beginning = `${path}/search/`;
+  return Object.entries(paths)
+    .filter(([other]) => other.startsWith(beginning))
+    .map(([other, { get }]) => ({
+      name: other.slice(beginning.length),
+      fields: (get?.parameters ?? []).flatMap(({ in: place, name, required, schema }) =>
+        place === "query" && name && required && schema ? [fieldOf(name, schema, true)] : [],
+      ),
+    }));
+}
+
+// A collection is what has pages, and rows by their numbers.
+function collectionAt(document: Document, path: string): Collection | undefined {
+  const { paths } = document;
+  const { schemas } = document.components;
+  const name = path.slice(1);
+  const { get, patch, put, delete: remove } = paths[`${path}/{id}`] ?? {};
+  const singular = nameOf(schemaIn(get?.responses["200"]?.content));
+  const row = singular && schemas[singular];
+  if (!row || name.includes("/") || !(`${name}Page` in schemas)) return undefined;
+  const { required: order = [], properties = {} } = row;
+  const commandsOf = (method: Command["method"], operation: Operation | undefined) => {
+    const body = schemaIn(operation?.requestBody?.content);
+    const names = (body?.anyOf ?? [body]).map(nameOf);
+    return names.flatMap(one => (one && schemas[one] ? [commandOf(one, method, schemas[one], order)] : []));
+  };
+  return {
+    name,
+    singular,
+    fields: order.flatMap(field => (properties[field] ? [fieldOf(field, properties[field], false)] : [])),
+    finders: findersOf(document, path),
+    commands: [...commandsOf("POST", paths[path]?.post), ...commandsOf("PATCH", patch), ...commandsOf("PUT", put)],
+    canRemove: remove !== undefined,
+    hasHistory: paths[`${path}/{id}/events`]?.get !== undefined,
+  };
+}
+
+export function readDeclaration(document: Document): Declaration {
+  const event = document.components.schemas.event?.properties ?? {};
+  const texts = (name: string) => (event[name]?.["x-extensible-enum"] ?? []).map(String);
+  return {
+    collections: Object.keys(document.paths).flatMap(path => collectionAt(document, path) ?? []),
+    contexts: texts("context"),
+    eventTypes: [...new Set(texts("eventType"))],
+  };
+}

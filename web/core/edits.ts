@@ -23,14 +23,14 @@ export class Conflict extends Error {
   }
 }
 
-export interface Saving<R> {
+interface Saving<R> {
   readonly path: string;
   readonly method?: "PATCH" | "PUT";
   /** As it was read last. */
   readonly row: R;
   readonly edits: readonly Edit[];
-  /** What to send; `now`: the row that it is for. */
-  readonly bodyOf?: (now: R) => object;
+  /** What to send, where it is more than the edits; `now`: the row that it is for. */
+  readonly bodyOf?: (now: R) => object | undefined;
 }
 
 const TRIES = 10; // a food that sells well changes with each order

@@ -1,10 +1,11 @@
 // What happens in the node, as it happens. Tabs of one browser share one connection: HTTP/1.1 has six for a whole site.
 //
-// Whoever holds the lock of a stream reads it, and tells the other tabs. When that tab goes, the next one gets the lock and reads on from
+// The tab that holds the lock of a stream reads it, and tells the other tabs. When that tab goes, the next one gets the lock and reads on from
 // the place that it last heard of, so nothing is missed. Where a browser has no locks (plain http from another machine), each tab reads for
 // itself.
 
-import { ask, Problem, prefix } from "./node";
+import { ask, Problem, sleep, withQuery } from "./node";
+import { prefix } from "./site";
 
 export interface NodeEvent {
   readonly eventType: string;
@@ -24,9 +25,9 @@ export interface Batch {
 
 export type StreamState = "connecting" | "open" | "lost" | "refused";
 
-export interface Listener {
+interface Listener {
   onBatch(batch: Batch): void;
-  /** `lost`: it comes back by itself. Whoever shows data reads them again at `open`. */
+  /** `lost`: it comes back by itself. A page that shows data reads them again at `open`. */
   onState?(state: StreamState): void;
 }
 
@@ -39,10 +40,35 @@ type Message =
   | { readonly joined: true };
 
 /** Reads lines of a flood: all of them where they are few, else the newest. */
-export function readLines(lines: readonly string[]): Batch {
-  const full = lines.filter(line => line !== "");
-  const events = full.slice(-READ_AT_MOST).map(line => JSON.parse(line) as NodeEvent);
-  return { events, skipped: full.length - events.length };
+function readLines(lines: readonly string[]): Batch {
+  const events = lines.slice(-READ_AT_MOST).map(line => JSON.parse(line) as NodeEvent);
+  return { events, skipped: lines.length - events.length };
+}
+
+const NDJSON = { Accept: "application/x-ndjson" };
+
+/** The complete lines of an answer, as many at a time as have come. */
+async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
+  const reader = (body as ReadableStream<BufferSource>).pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    const lines = (rest + piece.value).split("\n");
+    rest = lines.pop() ?? "";
+    yield lines.filter(line => line !== "");
+  }
+}
+
+/** The events from a place on, oldest first: "/events?from=4711", "/orders/1/events". Reads no further than `most`. */
+export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
+  const enough = new AbortController();
+  const answer = await ask(path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
+  const events: NodeEvent[] = [];
+  for await (const lines of linesOf(answer)) {
+    events.push(...lines.map(line => JSON.parse(line) as NodeEvent));
+    if (events.length >= most) break;
+  }
+  enough.abort();
+  return events.slice(0, most);
 }
 
 class Stream {
@@ -116,26 +142,18 @@ class Stream {
         else if (refused) return this.tellState("refused");
       }
       this.tellState("lost");
-      await new Promise(resolve => setTimeout(resolve, waitMs));
+      await sleep(waitMs);
     }
   }
 
   // Until the connection ends.
   private async readOnce(signal: AbortSignal): Promise<void> {
-    const separator = this.path.includes("?") ? "&" : "?";
-    const answer = await ask(`${this.path}${separator}follow=true&from=${this.place}`, {
-      headers: { Accept: "application/x-ndjson" },
-      signal,
-      cache: "no-store",
-    });
+    const path = withQuery(this.path, `follow=true&from=${this.place}`);
+    const answer = await ask(path, { headers: NDJSON, signal, cache: "no-store" });
     const history = answer.headers.get("Crema-History");
     this.place = answer.headers.get("Crema-From") ?? this.place;
     this.tellState("open");
-    const text = (answer.body as ReadableStream<Uint8Array>).pipeThrough(
-      new TextDecoderStream() as never,
-    ) as ReadableStream<string>;
     const waiting: string[] = [];
-    let rest = "";
     const tellWaiting = () => {
       const batch = readLines(waiting.splice(0));
       const last = batch.events.at(-1);
@@ -144,12 +162,7 @@ class Stream {
     // A turn ends at its time, not with each piece: pages are drawn a few times a second, however much happens.
     const turns = setInterval(tellWaiting, TURN_MS);
     try {
-      const reader = text.getReader();
-      for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-        const lines = (rest + piece.value).split("\n");
-        rest = lines.pop() ?? "";
-        waiting.push(...lines);
-      }
+      for await (const lines of linesOf(answer)) waiting.push(...lines);
     } finally {
       clearInterval(turns);
       tellWaiting();
@@ -159,10 +172,7 @@ class Stream {
 
 const streams = new Map<string, Stream>();
 
-/**
- * Listens to an event stream of the node, from now on: "/events?context=drink", "/orders/1/events".
- * Returns what ends it.
- */
+/** Listens to a stream from now on: "/events?context=drink", "/orders/1/events". Returns what ends it. */
 export function follow(path: string, listener: Listener): () => void {
   const stream = streams.get(path) ?? new Stream(path);
   streams.set(path, stream);

@@ -1,14 +1,12 @@
 // Numbers and times as the reader's language writes them.
 
 import { language } from "./preferences";
+import { nodeCurrency, shopZone } from "./site";
 
 const locale = () => (language.value === "ko" ? "ko-KR" : "en-GB");
 
 export const number = (value: number, digits = 0) =>
   new Intl.NumberFormat(locale(), { maximumFractionDigits: digits }).format(value);
-
-/** The node writes its setting shop.currency into the page. Empty: there is none. */
-export const nodeCurrency = (typeof document !== "undefined" && document.documentElement.dataset.currency) || "";
 
 /** "₩4,500", "€3.50"; without a currency, a plain number. */
 export const money = (value: number, currency = nodeCurrency) =>
@@ -32,6 +30,14 @@ export const axisTime = (seconds: number) =>
   new Intl.DateTimeFormat(locale(), { hour: "2-digit", minute: "2-digit", hourCycle: "h23" }).format(seconds * 1000);
 
 export const day = (at: Date) => new Intl.DateTimeFormat(locale(), { dateStyle: "medium" }).format(at);
+
+/** Writes days without a time of day. They are the same everywhere, so no time zone counts. */
+export const calendarFormat = (how: Intl.DateTimeFormatOptions) =>
+  new Intl.DateTimeFormat(locale(), { ...how, timeZone: "UTC" });
+
+/** The day where the shop is: "2026-12-21". */
+export const dayInShop = (at = new Date(), timeZone = shopZone): string =>
+  new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeZone }).format(at); // Swedes write dates as ISO 8601 has them
 
 const steps = [
   ["second", 60],

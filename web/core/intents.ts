@@ -8,8 +8,8 @@
 // for an hour at the least (runtime.idempotencyHours).
 
 import { signal } from "@preact/signals";
-import { prefix } from "./prefix";
 import { Problem } from "./problem";
+import { prefix } from "./site";
 
 export interface Command {
   readonly method: string;
@@ -29,7 +29,7 @@ interface Intent extends Command {
   readonly isOpen?: boolean;
 }
 
-export type Send<T> = (key: string, end: AbortSignal) => Promise<T>;
+type Send<T> = (key: string, end: AbortSignal) => Promise<T>;
 
 export const INTENT_LIVES_MS = 10 * 60_000;
 export const ANSWERED_WITHIN_MS = 20_000; // the node itself gives up earlier; a connection into nowhere stays open for minutes

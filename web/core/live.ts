@@ -1,11 +1,11 @@
 // Data of the node in a page: read once, and again when something happened that may have changed them.
 
-import type { Signal } from "@preact/signals";
-import { signal } from "@preact/signals";
-import { useEffect, useMemo, useRef } from "preact/hooks";
-import { type Batch, follow, type NodeEvent, type StreamState } from "./events";
+import { type Signal, signal } from "@preact/signals";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Batch, follow, type NodeEvent, readPastEvents, type StreamState } from "./events";
 import { doneLate } from "./intents";
-import { managementToken, Problem, read } from "./node";
+import { asProblem, managementToken, type Problem, read } from "./node";
+import { hasRole } from "./session";
 
 export interface Loaded<T> {
   readonly data: T | undefined;
@@ -22,6 +22,17 @@ export interface Options<T = unknown> {
   /** Read again so often: for what no event tells. */
   readonly everyMs?: number;
 }
+
+export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loading: true };
+
+/** The events of a context, for who may read all its rows. Who may read everything shares the one stream that the frame follows, too. */
+export const eventsOf = (context: string) => (hasRole("manager") ? "/events" : `/events?context=${context}`);
+
+/** For `after`: each event of a context. */
+export const anyEventOf = (context: string) => ({
+  stream: eventsOf(context),
+  when: (event: NodeEvent) => event.context === context,
+});
 
 const AT_MOST_EVERY_MS = 400; // however many events come
 const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so they are read once more
@@ -70,7 +81,7 @@ export function useEvents(
  */
 export function useLoaded<T>(path: string | undefined, options: Options<T> = {}): [Signal<Loaded<T>>, () => void] {
   // A page for another path begins without data.
-  const shown = useMemo(() => signal<Loaded<T>>({ data: undefined, problem: undefined, loading: true }), [path]);
+  const shown = useMemo(() => signal<Loaded<T>>(LOADING), [path]);
   const again = useRef<() => void>(() => undefined);
   const late = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   const wasAway = useRef(false);
@@ -87,11 +98,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
       const turn = ++asked;
       const next = await (reader.current ?? read<T>)(path, end.signal).then(
         data => ({ data, problem: undefined, loading: false }),
-        why => ({
-          data: shown.peek().data,
-          problem: why instanceof Problem ? why : new Problem(0, String(why)),
-          loading: false,
-        }),
+        why => ({ data: shown.peek().data, problem: asProblem(why), loading: false }),
       );
       if (turn < answered || end.signal.aborted) return; // a later question was answered first
       answered = turn;
@@ -135,4 +142,30 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
     },
   );
   return [shown, () => again.current()];
+}
+
+/** Past events, for a page. `turn`: another one reads them again; those that were read stay meanwhile. */
+export function usePastEvents(path: string | undefined, most: number, turn = 0): Loaded<readonly NodeEvent[]> {
+  const [read, setRead] = useState<Loaded<readonly NodeEvent[]> & { path?: string }>();
+  useEffect(() => {
+    if (path === undefined) return;
+    const end = new AbortController();
+    let retry: ReturnType<typeof setTimeout> | undefined;
+    const load = () =>
+      readPastEvents(path, most, end.signal).then(
+        data => setRead({ path, data, problem: undefined, loading: false }),
+        why => {
+          if (end.signal.aborted) return;
+          const problem = asProblem(why);
+          setRead(before => ({ path, data: before?.path === path ? before.data : undefined, problem, loading: false }));
+          if (problem.isOfTheWay) retry = setTimeout(load, 1000);
+        },
+      );
+    void load();
+    return () => {
+      end.abort();
+      clearTimeout(retry);
+    };
+  }, [path, most, turn]);
+  return read && read.path === path ? read : LOADING;
 }

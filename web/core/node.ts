@@ -2,10 +2,10 @@
 
 import { signal } from "@preact/signals";
 import { ANSWERED_WITHIN_MS, type Command, carryOut, resume } from "./intents";
-import { prefix } from "./prefix";
-import { Problem } from "./problem";
+import { asProblem, Problem } from "./problem";
+import { prefix } from "./site";
 
-export { Problem, prefix };
+export { asProblem, Problem };
 
 type Method = "GET" | "POST" | "PATCH" | "PUT" | "DELETE";
 
@@ -22,19 +22,12 @@ async function problemOf(answer: Response): Promise<Problem> {
   const said = await answer.json().catch(() => ({}));
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
-  const kind = said.type?.split("/").at(-1);
-  return new Problem(
-    answer.status,
-    said.detail ?? said.title ?? answer.statusText,
-    said.field,
-    retryAfterMs,
-    kind,
-    said,
-  );
+  const message = said.detail ?? said.title ?? answer.statusText;
+  return new Problem(answer.status, message, said.field, retryAfterMs, said.type?.split("/").at(-1), said);
 }
 
 /**
- * The node's http.managementToken: where a node asks nobody who he is, it asks operators for this one. In memory only, so no other page
+ * The node's http.managementToken: where a node asks nobody to sign in, it asks operators for this one. In memory only, so no other page
  * and no extension finds it in the browser's storage.
  */
 export const managementToken = signal("");
@@ -76,13 +69,15 @@ async function answerOf<T>(path: string, init: RequestInit): Promise<T> {
 }
 
 const accept = { Accept: "application/json" };
-const change = { ...accept, "Content-Type": "application/json", "Crema-Page": "1" };
+
+/** The headers of a request that changes something. A page of another site cannot send them. */
+export const changeHeaders = { ...accept, "Content-Type": "application/json", "Crema-Page": "1" };
 
 const carry = <T>(command: Command) =>
   carryOut<T>(command, (key, signal) => {
     const { method, path, body, ifMatch } = command;
-    const headers = { ...change, "Idempotency-Key": key, ...(ifMatch && { "If-Match": ifMatch }) };
-    return answerOf<T>(path, { method, headers, signal, ...(body !== undefined && { body }) });
+    const headers = { ...changeHeaders, "Idempotency-Key": key, ...(ifMatch && { "If-Match": ifMatch }) };
+    return answerOf<T>(path, { method, headers, signal, body: body ?? null });
   });
 
 // A connection into nowhere stays open for minutes: after a while it counts as no answer, and who asked asks again.
@@ -103,7 +98,7 @@ export async function request<T>(method: Method, path: string, options: Options 
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   if (method === "GET") return look<T>(path, signal);
   if (/^\/(actuator|session)/.test(path))
-    return answerOf<T>(path, { method, headers: change, ...(body !== undefined && { body }) });
+    return answerOf<T>(path, { method, headers: changeHeaders, body: body ?? null });
   return carry<T>({ method, path, body, ifMatch, isSecret });
 }
 
@@ -111,3 +106,8 @@ export async function request<T>(method: Method, path: string, options: Options 
 export const resumeChanges = () => resume(carry);
 
 export const read = <T>(path: string, signal?: AbortSignal) => request<T>("GET", path, signal ? { signal } : {});
+
+/** A path, which may have parameters already, with further ones: "size=10&page=2". */
+export const withQuery = (path: string, query: string) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
+
+export const sleep = (ms: number) => new Promise<void>(resolve => setTimeout(resolve, ms));

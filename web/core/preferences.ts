@@ -2,7 +2,7 @@
 
 import { effect, signal } from "@preact/signals";
 
-export type Language = "en" | "ko";
+type Language = "en" | "ko";
 export type Theme = "auto" | "light" | "dark";
 
 function stored<T extends string>(name: string, allowed: readonly T[], otherwise: T): T {

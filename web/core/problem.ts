@@ -24,3 +24,6 @@ export class Problem extends Error {
     return this.status === 0 || isOfAProxy || this.kind === "outcome-unknown";
   }
 }
+
+/** What is no Problem counts as no answer. */
+export const asProblem = (why: unknown): Problem => (why instanceof Problem ? why : new Problem(0, String(why)));

@@ -1,9 +1,9 @@
 // Which page is shown: the part of the address behind /ui/. Links are ordinary ones; a click on one of ours changes the page without a load.
 
 import { signal } from "@preact/signals";
-import { prefix } from "./node";
+import { prefix } from "./site";
 
-export interface Place {
+interface Place {
   /** "console/trace/order/11": without slashes around it. */
   readonly path: string;
   readonly query: URLSearchParams;
@@ -11,13 +11,12 @@ export interface Place {
 
 const root = `${prefix}/ui/`;
 
-function placeOf(url: URL): Place {
-  return { path: url.pathname.slice(root.length).replace(/\/$/, ""), query: url.searchParams };
+function placeNow(): Place {
+  const { pathname, searchParams } = new URL(location.href);
+  return { path: pathname.slice(root.length).replace(/\/$/, ""), query: searchParams };
 }
 
-export const place = signal<Place>(
-  typeof location === "undefined" ? { path: "", query: new URLSearchParams() } : placeOf(new URL(location.href)),
-);
+export const place = signal(typeof location === "undefined" ? { path: "", query: new URLSearchParams() } : placeNow());
 
 /** The address of a page: href("console/books"). */
 export const href = (path: string) => root + path;
@@ -25,7 +24,7 @@ export const href = (path: string) => root + path;
 /** Shows another page; `replace`: the one before is not in the browser's history. */
 export function go(path: string, { replace = false } = {}): void {
   history[replace ? "replaceState" : "pushState"](null, "", href(path));
-  place.value = placeOf(new URL(location.href));
+  place.value = placeNow();
   if (!replace) scrollTo(0, 0);
 }
 
@@ -36,26 +35,19 @@ export function setQuery(changes: Readonly<Record<string, string | undefined>>):
   go(query.size > 0 ? `${place.value.path}?${query}` : place.value.path, { replace: true });
 }
 
-function isPlainClick(event: MouseEvent): boolean {
-  return (
-    event.button === 0 && !event.defaultPrevented && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
-  );
-}
+const isPlainClick = ({ button, defaultPrevented, metaKey, ctrlKey, shiftKey, altKey }: MouseEvent) =>
+  button === 0 && !defaultPrevented && !(metaKey || ctrlKey || shiftKey || altKey);
 
 export function startRouter(): void {
   addEventListener("popstate", () => {
-    place.value = placeOf(new URL(location.href));
+    place.value = placeNow();
   });
   addEventListener("click", event => {
     const link = (event.target as Element).closest?.("a");
     if (!link || link.target || link.download || !isPlainClick(event)) return;
     const url = new URL(link.href);
-    if (
-      url.origin !== location.origin ||
-      !url.pathname.startsWith(root) ||
-      (url.hash && url.pathname === location.pathname)
-    )
-      return;
+    const isOurs = url.origin === location.origin && url.pathname.startsWith(root);
+    if (!isOurs || (url.hash && url.pathname === location.pathname)) return;
     event.preventDefault();
     go(url.pathname.slice(root.length) + url.search);
   });

@@ -2,19 +2,11 @@
 
 import { signal } from "@preact/signals";
 import { forgetIntents } from "./intents";
-import { prefix, read, request } from "./node";
+import { read, request, sleep } from "./node";
+import type { components } from "./schema";
+import { prefix } from "./site";
 
-export interface Session {
-  readonly asks: boolean;
-  readonly signedIn?: boolean;
-  /** There is an OpenID provider to sign in at. */
-  readonly issuer?: boolean;
-  readonly name?: string;
-  readonly roles?: readonly string[];
-  /** What tells his own rows: {phoneNumber: "010…"}. */
-  readonly own?: Readonly<Record<string, string | number>>;
-  readonly until?: string;
-}
+type Session = components["schemas"]["session"];
 
 const tabs = () => new BroadcastChannel(`crema ${prefix} session`);
 
@@ -30,7 +22,7 @@ export async function awaitSession(): Promise<void> {
     try {
       return await loadSession();
     } catch {
-      await new Promise(resolve => setTimeout(resolve, 1000));
+      await sleep(1000);
     }
   }
 }

@@ -1,20 +1,65 @@
-// A button that has the node do something: busy meanwhile, so that nobody asks twice, and it says why where it fails.
+// Buttons that have the node do something.
 
 import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { ask } from "../core/node";
 import { notify, notifyFailure } from "./notices";
-import { useOnce } from "./once";
+import { AIMED_MS } from "./places";
+import { say } from "./texts";
 
-interface Props {
+const SEEN_MS = 800; // to see a result, and to want more; a slow double click takes 500
+let pressedAt = Number.NEGATIVE_INFINITY; // or when what came of it was shown
+
+const restMs = () => SEEN_MS - (performance.now() - pressedAt);
+
+interface Once {
+  /** It is being done. */
+  readonly isBusy: boolean;
+  /** It can be asked for. Otherwise a button is aria-disabled and not disabled: that would take the focus from it. */
+  readonly isReady: boolean;
+  readonly run: (act: () => Promise<unknown>) => Promise<void>;
+}
+
+/** One press is one intent: a second press, before the result of the first can have been seen, asks for nothing new. */
+export function useOnce(): Once {
+  // What appears right after a press may stand where the pointer still is: it rests, too.
+  const [state, setState] = useState<"ready" | "busy" | "done">(() => (restMs() > 0 ? "done" : "ready"));
+  const isTaken = useRef(false); // a second press may come before the button is drawn again
+  useEffect(() => {
+    if (state !== "done") return;
+    const seen = setTimeout(() => {
+      isTaken.current = false;
+      setState("ready");
+    }, restMs());
+    return () => clearTimeout(seen);
+  }, [state]);
+  const run = async (act: () => Promise<unknown>) => {
+    if (isTaken.current || state !== "ready") return;
+    isTaken.current = true;
+    setState("busy");
+    pressedAt = performance.now();
+    try {
+      await act();
+    } finally {
+      pressedAt = performance.now();
+      setState("done");
+    }
+  };
+  return { isBusy: state === "busy", isReady: state === "ready", run };
+}
+
+interface ActProps {
   readonly children: ComponentChildren;
   readonly onAct: () => Promise<unknown>;
   /** Said when it is done. */
-  readonly done?: string;
+  readonly done?: string | undefined;
   readonly kind?: "main" | "danger" | "quiet";
   readonly disabled?: boolean;
   readonly title?: string;
 }
 
-export function Act({ children, onAct, done, kind, disabled = false, title }: Props) {
+/** Busy while the node does it, so that nobody asks twice. Says why where it fails. */
+export function Act({ children, onAct, done, kind, disabled = false, title }: ActProps) {
   const { isBusy, isReady, run } = useOnce();
   const act = async () => {
     try {
@@ -38,3 +83,66 @@ export function Act({ children, onAct, done, kind, disabled = false, title }: Pr
     </button>
   );
 }
+
+interface SureProps extends Omit<ActProps, "kind" | "title"> {
+  /** "Drop 3 for good?" */
+  readonly question: string;
+  /** The safe answer, where "Cancel" could be taken for the act: "Keep it". */
+  readonly keep?: string;
+  /** What else will be so, in a sentence. */
+  readonly costs?: string;
+  /** "danger", where nothing else is said. */
+  readonly kind?: "danger" | "main" | "quiet" | "plain";
+}
+
+/** For what cannot be taken back: it asks once more before it acts. */
+export function Sure({ children, question, keep, costs, kind = "danger", onAct, done, disabled = false }: SureProps) {
+  const [asks, setAsks] = useState(false);
+  const [wasSeen, setWasSeen] = useState(false);
+  const cancel = useRef<HTMLButtonElement>(null);
+  useEffect(() => {
+    if (!asks) return;
+    cancel.current?.focus(); // the safe answer: pressing Enter twice does no harm
+    const seen = setTimeout(setWasSeen, AIMED_MS, true); // nor does a double tap, which meets the question
+    return () => {
+      clearTimeout(seen);
+      setWasSeen(false);
+    };
+  }, [asks]);
+  if (!asks || disabled)
+    return (
+      <button type="button" class={kind} disabled={disabled} onClick={() => setAsks(true)}>
+        {children}
+      </button>
+    );
+  const act = async () => {
+    await onAct();
+    setAsks(false);
+  };
+  return (
+    // biome-ignore lint/a11y/useSemanticElements: a fieldset may not stand within a text
+    <span class="row" role="group" aria-label={question}>
+      {costs && <small>{costs}</small>}
+      <Act kind="danger" disabled={!wasSeen} onAct={act} done={done}>
+        {question}
+      </Act>
+      <button type="button" ref={cancel} onClick={() => setAsks(false)}>
+        {keep ?? say("cancel")}
+      </button>
+    </span>
+  );
+}
+
+const BYTE_ORDER_MARK = "\ufeff"; // without it Excel reads UTF-8 as something else
+
+async function saveCsv(path: string, name: string): Promise<void> {
+  const rows = await (await ask(path, { headers: { Accept: "text/csv" } })).blob();
+  const file = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, rows], { type: "text/csv" }));
+  Object.assign(document.createElement("a"), { href: file, download: `${name}.csv` }).click();
+  URL.revokeObjectURL(file);
+}
+
+/** Saves all rows as a file for a spreadsheet. `path`: "/orders", or a finder with its values, without page, size and sort. */
+export const SaveCsv = ({ path, name }: { path: string; name: string }) => (
+  <Act onAct={() => saveCsv(path, name)}>{say("saveCsv")}</Act>
+);

@@ -1,17 +1,76 @@
 // A board of work: a column for each state, and one tap moves a card on. A phone shows one column at a time. Nothing moves below a finger
 // (places.ts), and a step that was a mistake can be taken back for a while.
 
+import type { Signal } from "@preact/signals";
 import type { ComponentChildren, RefObject } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { number } from "../core/format";
+import { anyEventOf, type Loaded, useLoaded } from "../core/live";
+import { request } from "../core/node";
+import { type Found, type Numbered, numbered, readPages } from "../core/rows";
 import { Act } from "./act";
-import "./board.css";
-import type { BoardRows } from "./board_rows";
-import type { Numbered } from "./numbered";
-import type { Found } from "./pages_of_rows";
 import { held, inOrder, isFirm, isInOrder, mayMove, type Place, type Touch } from "./places";
 import { Empty, Shown } from "./shown";
 import { say } from "./texts";
+import "./board.css";
+
+interface Work extends Numbered {
+  readonly status: string;
+}
+
+/** The open ones after steps that the node has answered, but that they were read before. */
+export function withMoved<T extends Work>(status: string, { rows, total }: Found<T>, moved: readonly T[]): Found<T> {
+  const isElsewhere = (id: number) => moved.some(row => row.id === id && row.status !== status);
+  const stay = rows.filter(({ id }) => !isElsewhere(id));
+  const come = moved.filter(row => row.status === status && !rows.some(({ id }) => id === row.id));
+  return {
+    rows: [...stay, ...come].sort((a, b) => a.id - b.id),
+    total: total - (rows.length - stay.length) + come.length,
+  };
+}
+
+export interface BoardRows<T extends Work> {
+  readonly in: (status: string) => Found<T>;
+  readonly loaded: Signal<Loaded<unknown>>;
+  readonly readAgain: () => void;
+  /** Returns what has the node move a row on, or back. */
+  readonly moveTo: (status: T["status"]) => (row: T) => Promise<void>;
+  /** Reads further rows of each status. */
+  readonly readMore: () => void;
+}
+
+const none = { rows: [], total: 0 };
+
+/** Of each status in which there is something to do: the rows, the oldest first. Asked for by status, as among all rows they may be anywhere. */
+export function useBoardRows<T extends Work>(
+  collection: string,
+  context: string,
+  statuses: readonly string[],
+): BoardRows<T> {
+  const finder = `/${collection}/search/findByStatus`;
+  const pages = useRef(1);
+  const [moved, setMoved] = useState<readonly { row: T; at: number }[]>([]);
+  const readOpen = async (path: string, signal: AbortSignal) => {
+    const askedAt = performance.now();
+    const readStatus = async (status: string) =>
+      [status, await readPages<T>(`${path}?status=${encodeURIComponent(status)}`, signal, pages.current)] as const;
+    return { askedAt, open: Object.fromEntries(await Promise.all(statuses.map(readStatus))) };
+  };
+  const [loaded, readAgain] = useLoaded(finder, { after: anyEventOf(context), read: readOpen });
+  const { data } = loaded.value;
+  const ahead = moved.filter(({ at }) => !data || at > data.askedAt).map(({ row }) => row);
+  const moveTo = (status: string) => async (from: T) => {
+    const row = numbered(await request<T>("PATCH", `/${collection}/${from.id}`, { body: { status } }));
+    const at = performance.now();
+    setMoved(now => [...now.filter(other => other.row.id !== from.id && at - other.at < 60_000), { row, at }]);
+    readAgain();
+  };
+  const readMore = () => {
+    ++pages.current;
+    readAgain();
+  };
+  return { in: status => withMoved(status, data?.open[status] ?? none, ahead), loaded, readAgain, moveTo, readMore };
+}
 
 interface Step<T> {
   /** What a tap does, in one word. */
@@ -24,7 +83,7 @@ export interface Column<T> extends Found<T> {
   /** Said where there are none. */
   readonly empty: string;
   /** None: nothing more is to be done. `done`: what it then is, in one word. `back`: takes it back. */
-  readonly move?: Step<T> & { readonly done: string; readonly back?: Step<T> };
+  readonly move?: (Step<T> & { readonly done: string; readonly back?: Step<T> }) | undefined;
 }
 
 const TICK_MS = 200;
@@ -35,14 +94,10 @@ function useTouch(board: RefObject<HTMLElement | null>): RefObject<Touch> {
   useEffect(() => {
     const end = new AbortController();
     const note = (names: readonly string[], place: EventTarget | null, isDown?: boolean) => {
-      for (const name of names)
-        place?.addEventListener(
-          name,
-          () => {
-            touch.current = { at: performance.now(), isDown: isDown ?? touch.current?.isDown ?? false };
-          },
-          { signal: end.signal, passive: true },
-        );
+      const touched = () => {
+        touch.current = { at: performance.now(), isDown: isDown ?? touch.current?.isDown ?? false };
+      };
+      for (const name of names) place?.addEventListener(name, touched, { signal: end.signal, passive: true });
     };
     note(["pointerdown"], board.current, true);
     note(["pointermove", "touchmove", "wheel"], board.current);
@@ -130,7 +185,7 @@ function Cards<T extends Numbered>({ rows, total, empty, move, touch, onMore, ch
       <ul>
         {places.map(place => (
           <li key={place.row.id} class="arrives">
-            <Card place={place} isOffered={isOffered(place.row.id)} offer={offer(place.row.id)} {...(move && { move })}>
+            <Card place={place} isOffered={isOffered(place.row.id)} offer={offer(place.row.id)} move={move}>
               {children}
             </Card>
           </li>
@@ -150,14 +205,14 @@ function Cards<T extends Numbered>({ rows, total, empty, move, touch, onMore, ch
 
 const Count = ({ of }: { of: number }) => <span class="count">{number(of)}</span>;
 
-interface Props<T> {
+interface Props<T extends Work> {
   readonly label: string;
   readonly of: Pick<BoardRows<T>, "loaded" | "readAgain" | "readMore">;
   readonly columns: readonly Column<T>[];
   readonly children: (row: T) => ComponentChildren;
 }
 
-export function Board<T extends Numbered>({ label, of, columns, children }: Props<T>) {
+export function Board<T extends Work>({ label, of, columns, children }: Props<T>) {
   const [shown, show] = useState(0);
   const board = useRef<HTMLDivElement>(null);
   const touch = useTouch(board);

@@ -13,13 +13,3 @@ export function useDeclaration(): Loaded<Declaration> {
   read.set(data, declaration);
   return { data: declaration, problem: undefined, loading };
 }
-
-interface Info {
-  readonly collections: Readonly<Record<string, string>>;
-}
-
-/** Collections by the contexts that keep them: {order: "orders"}. A context that only builds views has none. */
-export function useCollectionNames(): Readonly<Record<string, string>> | undefined {
-  const [info] = useLoaded<Info>("/actuator/info");
-  return info.value.data?.collections;
-}

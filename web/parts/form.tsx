@@ -4,30 +4,24 @@
 // Of a row that is there already, the fields that nobody has touched follow it: their `value` may change at any time.
 
 import type { ComponentChildren } from "preact";
-import { useId, useState } from "preact/hooks";
-import { type Both, Conflict, type Edit } from "../core/edits";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Limits } from "../core/declaration";
+import { type Both, Conflict, type Edit, save, type Value } from "../core/edits";
 import { Problem } from "../core/node";
-import { Meanwhile, useEdited } from "./edited";
-import { notifyFailure } from "./notices";
-import { useOnce } from "./once";
-import { reasonOf } from "./refusals";
+import { useOnce } from "./act";
+import { notify, notifyFailure, reasonOf } from "./notices";
+import { say } from "./texts";
 
-export interface Field {
+export interface Field extends Limits {
   readonly name: string;
   readonly label: string;
   readonly kind: "text" | "phone" | "number" | "date" | "choice" | "yesNo";
   readonly required?: boolean;
-  readonly value?: string | number | boolean;
-  readonly min?: number;
-  readonly max?: number;
-  /** Numbers: "any" for decimals. */
-  readonly step?: number | "any";
-  readonly minLength?: number;
-  readonly maxLength?: number;
-  readonly choices?: readonly { readonly value: string; readonly label: string }[];
+  readonly value?: Value | undefined;
+  readonly choices?: readonly { readonly value: string; readonly label: string }[] | undefined;
   /** Texts to choose from; others may be typed, too. */
   readonly suggestions?: readonly string[];
-  readonly hint?: string;
+  readonly hint?: string | undefined;
 }
 
 export type Values = Record<string, string | number | boolean>;
@@ -41,15 +35,6 @@ interface Props {
   /** Empties the form after it was sent. */
   readonly clears?: boolean;
 }
-
-const inputTypes = {
-  text: "text",
-  phone: "tel",
-  number: "number",
-  date: "date",
-  choice: "",
-  yesNo: "checkbox",
-} as const;
 
 function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   const values: Values = {};
@@ -89,13 +74,9 @@ function Input({ field, id, refused }: { field: Field; id: string; refused: stri
     <>
       <input
         {...common}
-        type={inputTypes[field.kind] as "text"}
+        type={(field.kind === "phone" ? "tel" : field.kind) as "text"}
         defaultValue={String(field.value ?? "")}
-        min={min}
-        max={max}
-        step={step}
-        minLength={minLength}
-        maxLength={maxLength}
+        {...{ min, max, step, minLength, maxLength }}
         list={list}
         autocomplete="off"
       />
@@ -109,6 +90,66 @@ function Input({ field, id, refused }: { field: Field; id: string; refused: stri
     </>
   );
 }
+
+const given = ({ kind, value }: Field): Value => (kind === "yesNo" ? value === true : (value ?? null));
+
+function put(form: HTMLFormElement, { name, required }: Field, value: Value): void {
+  const input = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement;
+  if (input instanceof HTMLInputElement && input.type === "checkbox") input.checked = value === true;
+  else if (value !== null || !(input instanceof HTMLSelectElement && required)) input.value = String(value ?? "");
+}
+
+/** What was changed in a form, compared with what it had shown. */
+function useEdited(fields: readonly Field[]) {
+  const form = useRef<HTMLFormElement>(null);
+  const shown = useRef(new Map<string, Value>()).current;
+  const touched = useRef(new Set<string>()).current;
+
+  const show = (field: Field, value: Value) => {
+    shown.set(field.name, value);
+    if (form.current) put(form.current, field, value);
+  };
+  useLayoutEffect(() => {
+    for (const field of fields) if (!touched.has(field.name)) show(field, given(field));
+  }, [JSON.stringify(fields.map(field => [field.name, given(field)]))]);
+
+  return {
+    form,
+    onInput: ({ target }: Event) => void touched.add((target as HTMLInputElement).name),
+    editsIn: (values: Values): readonly Edit[] =>
+      [...touched]
+        .filter(name => shown.has(name))
+        .map(name => ({ name, before: shown.get(name) ?? null, mine: values[name] ?? null }))
+        .filter(({ before, mine }) => before !== mine),
+    /** These were sent; `now`: what stands in the form, as the reader may have typed on. */
+    accept: (sent: Values, now: Values) => {
+      for (const { name } of fields) {
+        if (touched.has(name)) shown.set(name, sent[name] ?? null);
+        if (sent[name] === now[name]) touched.delete(name);
+      }
+    },
+    /** A reader who sends again has seen the other values. */
+    see: (conflict: Conflict) => {
+      for (const { name, theirs } of conflict.fields) shown.set(name, theirs);
+    },
+    take: (field: Field, theirs: Value) => {
+      touched.delete(field.name);
+      show(field, theirs);
+    },
+  };
+}
+
+const text = (value: Value) => String(value ?? "–");
+
+/** Both values of a field that two have changed, and what to do next. */
+const Meanwhile = ({ found: { theirs, mine }, onTake }: { found: Both; onTake: () => void }) => (
+  <p class="refused" role="alert">
+    {say("meanwhile", { theirs: text(theirs), mine: text(mine) })}{" "}
+    <button type="button" onClick={onTake}>
+      {say("takeTheirs", { theirs: text(theirs) })}
+    </button>
+  </p>
+);
 
 export function Form({ fields, send, onSend, children, clears = false }: Props) {
   const id = useId();
@@ -166,4 +207,30 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
       </button>
     </form>
   );
+}
+
+interface EditProps<R> {
+  readonly path: string;
+  /** As it is now: read from `path`, so that its version is known. */
+  readonly row: R;
+  readonly fields: readonly Field[];
+  readonly send: string;
+  readonly method?: "PATCH" | "PUT";
+  /** What to send, where it is more than the edits. */
+  readonly bodyOf?: (edits: readonly Edit[], now: R, values: Values) => object;
+  /** It is a step of the row's life: sent also where nothing was changed. */
+  readonly isStep?: boolean;
+  readonly onSaved?: () => void;
+}
+
+/** A form for a row that is there already. It sends what was changed in it, and only for the version that it knows. */
+export function EditForm<R extends object>(props: EditProps<R>) {
+  const { path, row, fields, send, method = "PATCH", bodyOf, isStep = false, onSaved } = props;
+  const onSend = async (values: Values, edits: readonly Edit[]) => {
+    if (edits.length === 0 && !isStep) return notify(say("unchanged"));
+    await save({ path, method, row, edits, bodyOf: now => bodyOf?.(edits, now, values) });
+    notify(say("saved"));
+    onSaved?.();
+  };
+  return <Form fields={fields} send={send} onSend={onSend} />;
 }

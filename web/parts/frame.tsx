@@ -6,21 +6,20 @@ import type { StreamState } from "../core/events";
 import { useEvents } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
-import { hasRole, session, signOut } from "../core/session";
-import { findPage, type Page } from "../pages";
+import { session, signOut } from "../core/session";
+import { findPage, isListed, type Page } from "../pages";
 import { Act } from "./act";
 import { Notices } from "./notices";
 import { say } from "./texts";
-import { Unanswered } from "./unanswered";
 
-export interface Menu {
+interface Menu {
   readonly title: string;
   readonly pages: readonly Page[];
 }
 
 function Links({ title, pages }: Menu) {
   const here = findPage(pages, place.value.path)?.page;
-  const shown = pages.filter(page => !page.unlisted && (!page.roles || hasRole(...page.roles)));
+  const shown = pages.filter(isListed);
   if (shown.length === 0) return null;
   return (
     <section>
@@ -43,30 +42,24 @@ const themeNames = { auto: "themeAuto", light: "themeLight", dark: "themeDark" }
 
 function Choices() {
   const now = session.value;
+  const nextLanguage = () => {
+    language.value = language.value === "ko" ? "en" : "ko";
+  };
+  const nextTheme = () => {
+    theme.value = themes[(themes.indexOf(theme.value) + 1) % themes.length] ?? "auto";
+  };
   return (
-    <div class="choices">
+    <div class="row choices">
       {now?.signedIn && <span>{now.name}</span>}
       {now?.signedIn && (
         <Act kind="quiet" onAct={signOut}>
           {say("signOut")}
         </Act>
       )}
-      <button
-        type="button"
-        class="quiet"
-        onClick={() => {
-          language.value = language.value === "ko" ? "en" : "ko";
-        }}
-      >
+      <button type="button" class="quiet" onClick={nextLanguage}>
         {say("language")}
       </button>
-      <button
-        type="button"
-        class="quiet"
-        onClick={() => {
-          theme.value = themes[(themes.indexOf(theme.value) + 1) % themes.length] ?? "auto";
-        }}
-      >
+      <button type="button" class="quiet" onClick={nextTheme}>
         {say(themeNames[theme.value])}
       </button>
     </div>
@@ -86,8 +79,8 @@ function ConnectionLost() {
 
 export function Frame({ menus, children }: { menus: readonly Menu[]; children: ComponentChildren }) {
   const [open, setOpen] = useState(false);
-  const here = place.value.path;
-  useEffect(() => setOpen(false), [here]);
+  const toggle = () => setOpen(!open);
+  useEffect(() => setOpen(false), [place.value.path]);
   return (
     <>
       <a class="skip" href="#content">
@@ -97,13 +90,7 @@ export function Frame({ menus, children }: { menus: readonly Menu[]; children: C
         <a class="brand" href={href("")}>
           Crema
         </a>
-        <button
-          type="button"
-          class="quiet menu"
-          aria-expanded={open}
-          aria-controls="menu"
-          onClick={() => setOpen(!open)}
-        >
+        <button type="button" class="quiet menu" aria-expanded={open} aria-controls="menu" onClick={toggle}>
           {say("menu")}
         </button>
         <Choices />
@@ -117,9 +104,7 @@ export function Frame({ menus, children }: { menus: readonly Menu[]; children: C
         <ConnectionLost />
         {children}
       </main>
-      <Notices>
-        <Unanswered />
-      </Notices>
+      <Notices />
     </>
   );
 }

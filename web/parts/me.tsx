@@ -4,7 +4,7 @@ import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { own } from "../core/session";
-import { Form } from "./form";
+import { Form, type Values } from "./form";
 import "./me.css";
 import { say } from "./texts";
 
@@ -44,7 +44,7 @@ export function Me({ field, label, kind, hint, children, newcomers }: Props) {
     return (
       <>
         {!own(field) && (
-          <p class="me">
+          <p class="row me">
             <span>
               {label} <strong>{known}</strong>
             </span>
@@ -56,7 +56,7 @@ export function Me({ field, label, kind, hint, children, newcomers }: Props) {
         {children(known)}
       </>
     );
-  const take = async (values: Record<string, string | number | boolean>) => {
+  const take = async (values: Values) => {
     setMe(field, String(values[field]));
     setChanging(false);
   };
@@ -64,7 +64,7 @@ export function Me({ field, label, kind, hint, children, newcomers }: Props) {
   return (
     <div class="card me-ask">
       <Form
-        fields={[{ name: field, label, kind, required: true, value: known, ...limits, ...(hint && { hint }) }]}
+        fields={[{ name: field, label, kind, required: true, value: known, ...limits, hint }]}
         send={say("goOn")}
         onSend={take}
       />

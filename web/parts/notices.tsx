@@ -1,10 +1,37 @@
-// Short notices in a corner: what was done, or why not. Screen readers read them out.
+// Short notices in a corner: what was done, or why not, in the reader's language (the node speaks English only). Screen readers read them out.
 
 import { signal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
-import { Problem } from "../core/node";
-import { reasonOf } from "./refusals";
-import { say } from "./texts";
+import { useEffect } from "preact/hooks";
+import { doneLate, waiting } from "../core/intents";
+import { Problem, resumeChanges } from "../core/node";
+import { language } from "../core/preferences";
+import { session } from "../core/session";
+import { refusedInKorean, say } from "./texts";
+
+// What came of an intent whose end nobody knows (core/intents.ts).
+const openEnds: Readonly<Record<string, "letGo" | "givenUp" | "interrupted">> = {
+  "let-go": "letGo",
+  "given-up": "givenUp",
+  interrupted: "interrupted",
+};
+
+/** What to tell people of a problem: in Korean its kind, and then what the node says. */
+export function reasonOf({ kind = "", message }: Problem): string {
+  const end = openEnds[kind];
+  if (end) return say(end);
+  const own = language.value === "ko" ? refusedInKorean[kind] : undefined;
+  return own ? `${own} (${message})` : message || say("noAnswer");
+}
+
+/** Waits for what was asked for. `reasons`: what to say of each kind of problem: {conflict: "Somebody was faster."}. */
+export async function explained<T>(asked: Promise<T>, reasons: Readonly<Record<string, string>>): Promise<T> {
+  try {
+    return await asked;
+  } catch (why) {
+    const text = why instanceof Problem ? reasons[why.kind ?? ""] : undefined;
+    throw why instanceof Problem && text ? new Problem(why.status, text, undefined, why.retryAfterMs) : why;
+  }
+}
 
 interface Notice {
   readonly id: number;
@@ -32,11 +59,10 @@ export function notifyFailure(why: unknown): void {
   notify(text, { failed: true });
 }
 
-/** `children`: what stays as long as it holds. */
-export function Notices({ children }: { children?: ComponentChildren }) {
+export function Notices() {
   return (
     <div class="notices" role="status" aria-live="polite">
-      {children}
+      <Unanswered />
       {notices.value.map(({ id, text, failed }) => (
         <p key={id} class={failed ? "notice failed" : "notice"}>
           {text}
@@ -46,5 +72,30 @@ export function Notices({ children }: { children?: ComponentChildren }) {
         </p>
       ))}
     </div>
+  );
+}
+
+/** Tells of changes that no answer has come for yet, and how they ended. */
+function Unanswered() {
+  const now = session.value;
+  const isKnown = now !== undefined && (!now.asks || now.signedIn === true);
+  useEffect(() => {
+    if (isKnown) for (const change of resumeChanges()) change.catch(notifyFailure);
+  }, [isKnown]);
+  const done = doneLate.value;
+  useEffect(() => {
+    if (done > 0) notify(say("doneLate"));
+  }, [done]);
+  if (waiting.value.length === 0) return null;
+  const giveUp = () => {
+    for (const one of waiting.value) one.abort();
+  };
+  return (
+    <p class="notice waits">
+      {say("sentAgain")}
+      <button type="button" class="quiet" onClick={giveUp}>
+        {say("giveUp")}
+      </button>
+    </p>
   );
 }

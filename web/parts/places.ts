@@ -1,7 +1,7 @@
 // A list that people press on while it changes. What stands under a finger stays there: a row that is gone leaves its place to a shadow, new
 // rows come last, and the list is put in order once nobody has touched it for a moment.
 
-import type { Numbered } from "./numbered";
+import type { Numbered } from "../core/rows";
 
 export interface Place<T> {
   readonly row: T;

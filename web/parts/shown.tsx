@@ -3,25 +3,33 @@
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Loaded } from "../core/live";
-import type { Problem } from "../core/node";
+import { managementToken, type Problem } from "../core/node";
 import { session } from "../core/session";
-import { AskManagementToken } from "./management";
-import { reasonOf } from "./refusals";
+import { type Field, Form, type Values } from "./form";
+import { reasonOf } from "./notices";
 import { say } from "./texts";
 
-/** What went wrong, and what to do next. */
-export function Failure({ problem, onRetry }: { problem: Problem; onRetry?: () => void }) {
-  if (problem.status === 401 && session.value?.asks === false) return <AskManagementToken />;
-  const words = {
-    0: say("nobodyAnswers"),
-    401: say("notYours"),
-    404: say("notFound"),
+/** A node that asks nobody to sign in may still ask who manages it. */
+function AskManagementToken() {
+  const field: Field = { name: "token", label: say("managementToken"), kind: "text", required: true };
+  const give = async ({ token }: Values) => {
+    managementToken.value = String(token).trim();
   };
   return (
+    <section class="card">
+      <p>{say("managementAsked")}</p>
+      <Form fields={[{ ...field, hint: say("managementHint") }]} send={say("open")} onSend={give} />
+    </section>
+  );
+}
+
+/** What went wrong, and what to do next. */
+export function Failure({ problem, onRetry }: { problem: Problem; onRetry?: (() => void) | undefined }) {
+  if (problem.status === 401 && session.value?.asks === false) return <AskManagementToken />;
+  const words: Record<number, string> = { 0: say("nobodyAnswers"), 401: say("notYours"), 404: say("notFound") };
+  return (
     <div class="failure" role="alert">
-      <p>
-        {words[problem.status as keyof typeof words] ?? (problem.message ? reasonOf(problem) : say("nobodyAnswers"))}
-      </p>
+      <p>{words[problem.status] ?? (problem.message ? reasonOf(problem) : say("nobodyAnswers"))}</p>
       {onRetry && (
         <button type="button" onClick={onRetry}>
           {say("tryAgain")}
@@ -47,20 +55,25 @@ interface Props<T> {
   readonly of: Signal<Loaded<T>>;
   readonly children: (data: T) => ComponentChildren;
   readonly onRetry?: () => void;
+  /** Shown instead of a list without rows. */
+  readonly empty?: ComponentChildren;
+  /** Shown instead of everything where the node answers 404. */
+  readonly missing?: ComponentChildren;
 }
 
 /**
  * Data as they are, or why there are none. What was read before stays while the node is away, and where it is: somebody may be about to
  * press something in it.
  */
-export function Shown<T>({ of, children, onRetry }: Props<T>) {
+export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   const { data, problem, loading } = of.value;
   if (loading) return <Loading />;
-  const failure = problem && <Failure problem={problem} {...(onRetry && { onRetry })} />;
+  if (missing && problem?.status === 404) return <>{missing}</>;
+  const failure = problem && <Failure problem={problem} onRetry={onRetry} />;
   if (data === undefined) return failure ?? null;
   return (
     <>
-      {children(data)}
+      {empty && Array.isArray(data) && data.length === 0 ? <Empty>{empty}</Empty> : children(data)}
       {failure && <div class="beside">{failure}</div>}
     </>
   );

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withMoved } from "../parts/board_rows";
+import { withMoved } from "../parts/board";
 
 const row = (id: number, status: string) => ({ id, status });
 const ids = (rows: readonly { id: number }[]) => rows.map(({ id }) => id);

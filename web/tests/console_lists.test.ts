@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesOf } from "../console/data/history";
-import { PAGE, RowPages } from "../console/data/row_pages";
-import { EventWindow } from "../console/events/window";
+import { PAGE, RowPages } from "../console/data/list";
+import { changesOf } from "../console/data/row";
+import { EventWindow } from "../console/events/page";
 import type { NodeEvent } from "../core/events";
 import { Problem } from "../core/node";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { PutBack } from "../console/drills/put_back";
+import { PutBack } from "../console/drills/lab";
 import { endsTheNode, fieldsOf, groups, kinds, targetsOf } from "../console/faults/kinds";
 
 const parts = {

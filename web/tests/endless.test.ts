@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isInView, withNewest } from "../parts/endless";
-import { numbered, rowsOf } from "../parts/numbered";
+import { numbered, rowsOf } from "../core/rows";
+import { isInView, withNewest } from "../parts/lists";
 
 const rows = (...ids: number[]) => ids.map(id => ({ id, text: "old" }));
 const fresh = (...ids: number[]) => ids.map(id => ({ id, text: "new" }));

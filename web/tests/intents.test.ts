@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { INTENT_LIVES_MS, waiting } from "../core/intents";
 import { Problem, request } from "../core/node";
-import { reasonOf } from "../parts/refusals";
+import { reasonOf } from "../parts/notices";
 import { answering, refusal } from "./fake_node";
 
 const made = { status: 201 };

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Book, Bulkhead, ContextState, Health } from "../console/answers";
-import { agreementOf } from "../console/books/agreement";
-import { lasting } from "../console/books/lasting";
+import { agreementOf, lasting } from "../console/books/page";
 import { problemsOf } from "../console/overview/problems";
 
 const context = (name: string, more: Partial<ContextState> = {}): ContextState => ({

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Problem } from "../core/node";
 import { language } from "../core/preferences";
-import { reasonOf } from "../parts/refusals";
+import { reasonOf } from "../parts/notices";
 
 test("a Korean reader is told in Korean what kind of refusal it is, and then what the node says", () => {
   const busy = new Problem(503, "The circuit of 'payment' is open.", undefined, 1000, "overloaded");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Supervised } from "../console/answers";
-import { changesBetween } from "../console/supervision/restarts";
+import { changesBetween } from "../console/supervision/page";
 
 const at = new Date(0);
 const partition = (restarts: number, more: Partial<Supervised> = {}): Supervised => ({

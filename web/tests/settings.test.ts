@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Setting } from "../console/answers";
-import { bySection, search, valueText } from "../console/settings/search";
+import { bySection, search, valueText } from "../console/settings/page";
 
 const setting = (name: string, more: Partial<Setting> = {}): Setting => ({
   name,

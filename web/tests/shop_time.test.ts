@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { dayInShop } from "../core/shop_time";
+import { dayInShop } from "../core/format";
 
 test("a day begins when it does where the shop is", () => {
   const at = new Date("2026-01-31T23:30:00Z");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { wayOf } from "../console/trace/search";
+import { wayOf } from "../console/trace/page";
 import { nestSpans, periodOf, type Span, type Step, sequenceOf, withAllThatFollowed } from "../console/trace/steps";
 
 const step = (aggregate: string, cause: Step["cause"], more: Partial<Step> = {}): Step => ({

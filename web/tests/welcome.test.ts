@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Step, withAllThatFollowed } from "../console/trace/steps";
-import { scenesOf } from "../welcome/scenes";
+import { scenesOf } from "../welcome/picture";
 
 const step = (aggregate: string, cause: Step["cause"], ...steps: Step[]): Step => ({
   aggregate,

@@ -1,8 +1,8 @@
 // What a newcomer does first in each system, with one click: the same as run.sh proposes.
 
-import { read, request } from "../core/node";
+import { read } from "../core/node";
+import { type AnyRow, create, type Numbered, rowsOf } from "../core/rows";
 import { hasRole, own, session } from "../core/session";
-import { type Numbered, numbered, rowsOf } from "../parts/numbered";
 
 export interface First {
   readonly collection: string;
@@ -21,35 +21,27 @@ function stay() {
   return { startDate: day(arrival), endDate: day(arrival + 3) };
 }
 
-async function anyOf(
-  collection: string,
-  fits: (row: Record<string, unknown>) => boolean,
-  made: object,
-): Promise<number> {
-  const rows = rowsOf<Numbered & Record<string, unknown>>(await read(`/${collection}?sort=id,desc`));
-  return rows.find(fits)?.id ?? numbered(await request<object>("POST", `/${collection}`, { body: made })).id;
+async function anyOf(collection: string, fits: (row: AnyRow) => boolean, made: object): Promise<number> {
+  const rows = rowsOf<AnyRow>(await read(`/${collection}?sort=id,desc`));
+  return rows.find(fits)?.id ?? (await create(`/${collection}`, made)).id;
 }
 
 /** Where a cafeteria has a menu, it takes no other order than of that. */
 export async function fromMenu(): Promise<object> {
-  const menu = rowsOf<Numbered & { productName: string; price: number; soldOut: boolean }>(
-    await read("/products?size=1000"),
-  );
+  type Product = Numbered & { productName: string; price: number; soldOut: boolean };
+  const menu = rowsOf<Product>(await read("/products?size=1000"));
   const product = menu.find(({ soldOut }) => !soldOut);
   return product ? { productName: product.productName, qty: 2, amt: 2 * product.price } : {};
 }
 
 async function toast(): Promise<object> {
-  const foodcaltalogid = await anyOf("foodCatalogs", row => Number(row.stock) > 0, {
-    name: "toast",
-    stock: 100,
-    price: 1000,
-  });
+  const food = { name: "toast", stock: 100, price: 1000 };
+  const foodcaltalogid = await anyOf("foodCatalogs", row => Number(row.stock) > 0, food);
   const customerid = ownNumber("customerid", 0) || (await anyOf("customers", () => true, { name: "Kim" }));
   return { qty: 1, foodcaltalogid, customerid };
 }
 
-const firsts: Readonly<Record<string, First>> = {
+export const firsts: Readonly<Record<string, First>> = {
   cafeteria: {
     collection: "orders",
     stops: "drink",
@@ -79,10 +71,5 @@ const firsts: Readonly<Record<string, First>> = {
   },
 };
 
-export const firstOf = (system: string): First | undefined => firsts[system];
-
 /** Baristas and riders have nothing to order: no row is their own. */
 export const mayOrder = () => hasRole("manager") || Object.keys(session.value?.own ?? {}).length > 0;
-
-/** Whether the reader may try to break the node. */
-export const mayBreak = () => hasRole("operator");

@@ -1,11 +1,43 @@
 // Who told whom, as it builds up: a tree of actors, from the order to all that followed from it.
 
 import { useEffect, useState } from "preact/hooks";
-import { contextOf, numberOf, type Step, type Tree, withAllThatFollowed } from "../console/trace/steps";
+import { contextOf, numberOf, type Placed, type Step, type Tree, withAllThatFollowed } from "../console/trace/steps";
 import { duration } from "../core/format";
-import { type Scene, scenesOf } from "./scenes";
 import { say } from "./texts";
 import "./picture.css";
+
+/** When an actor appears, in the order in which they were told, and when "on disk" does. */
+interface Scene {
+  readonly appears: number;
+  readonly onDisk: number;
+  /** In truth: ms since the order came. Undefined: the node does not know it any more. */
+  readonly onDiskMs: number | undefined;
+}
+
+const causeOf = (place: string) => place.slice(0, place.lastIndexOf("."));
+
+/**
+ * `steps`: each behind its cause. An actor that is asked is on disk together with its asker, in one commit: after the last of them was asked.
+ */
+export function scenesOf(steps: readonly Placed[]): ReadonlyMap<string, Scene> {
+  const at = new Map<string, Step>(steps.map(({ place, step }) => [place, step]));
+  const askers = new Map<string, string>(); // place → who began the chain of asks that it is a part of
+  const last = new Map<string, number>(); // the last that was asked in that chain
+  steps.forEach(({ step, place }, i) => {
+    const asker = step.cause === "ask" ? (askers.get(causeOf(place)) ?? place) : place;
+    askers.set(place, asker);
+    last.set(asker, i);
+  });
+  const sceneOf = ({ place, step }: Placed, i: number): Scene => {
+    const asker = askers.get(place) ?? place;
+    return {
+      appears: i,
+      onDisk: (last.get(asker) ?? i) + 1,
+      onDiskMs: step.committedMs ?? at.get(asker)?.committedMs,
+    };
+  };
+  return new Map(steps.map((placed, i) => [placed.place, sceneOf(placed, i)]));
+}
 
 const SCENE_MS = 350;
 

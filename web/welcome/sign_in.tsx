@@ -1,8 +1,9 @@
 // Shown where the node asks who one is, and nobody has signed in: by the OpenID provider, or with a token.
 
-import { Problem, prefix } from "../core/node";
+import { Problem } from "../core/node";
 import { place } from "../core/router";
 import { session, signInWithToken } from "../core/session";
+import { prefix } from "../core/site";
 import { Form, type Values } from "../parts/form";
 import { say } from "./texts";
 import "./sign_in.css";
@@ -47,7 +48,7 @@ export function SignIn() {
         onSend={signIn}
       />
       <details>
-        <summary>{say("noToken")}</summary>
+        <summary class="link">{say("noToken")}</summary>
         <p>{say("noTokenHow")}</p>
         <pre class="command">{tokenCommand}</pre>
       </details>

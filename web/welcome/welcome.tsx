@@ -1,23 +1,137 @@
 // The first visit, in three steps on one screen: order, see what happened behind it, break something and see that nothing is lost.
 
 import { useEffect, useState } from "preact/hooks";
+import type { ContextState, Setting } from "../console/answers";
 import type { Tree } from "../console/trace/steps";
-import type { NodeEvent } from "../core/events";
+import type { NodeEvent, StreamState } from "../core/events";
 import { duration } from "../core/format";
-import { useLoaded } from "../core/live";
+import { useEvents, useLoaded } from "../core/live";
 import { request } from "../core/node";
 import { href, place, setQuery } from "../core/router";
+import { create } from "../core/rows";
 import { hasRole } from "../core/session";
-import { systemName } from "../core/system";
+import { systemName } from "../core/site";
+import { isListed, pagesOfSystem } from "../pages";
 import { Act } from "../parts/act";
-import { numbered } from "../parts/numbered";
 import { Shown } from "../parts/shown";
-import { Break } from "./break";
-import { type First, firstOf, mayBreak, mayOrder } from "./first";
-import { LookAround } from "./look_around";
+import { say as sayPart } from "../parts/texts";
+import { type First, firsts, mayOrder } from "./first";
 import { Picture } from "./picture";
 import { say } from "./texts";
 import "./welcome.css";
+
+// The node's own process: its number is in the directory of its data.
+function useKillCommand(): string {
+  const [settings] = useLoaded<readonly Setting[]>("/actuator/settings");
+  const directory = settings.value.data?.find(setting => setting.name === "data.directory")?.value ?? "data";
+  return `kill -9 $(cat ${directory}/lock)`;
+}
+
+// A process that was gone, seen from here: the stream was lost, and came back.
+function useReturn(): boolean {
+  const [seen, setSeen] = useState({ lost: false, returned: false });
+  const note = (state: StreamState) => {
+    if (state === "lost") setSeen({ lost: true, returned: false });
+    if (state === "open") setSeen(({ lost }) => ({ lost, returned: lost }));
+  };
+  useEvents("/events", () => undefined, note);
+  return seen.returned;
+}
+
+function Kill({ isAll }: { isAll: boolean }) {
+  const isBack = useReturn();
+  const killCommand = useKillCommand();
+  const how = (
+    <>
+      <p>{say("killWhy")}</p>
+      <pre class="command">{killCommand}</pre>
+      <p>{say("killThen")}</p>
+    </>
+  );
+  return (
+    <>
+      <div aria-live="polite">{isBack && <p class="good">{say("back")}</p>}</div>
+      {isAll ? (
+        how
+      ) : (
+        <details>
+          <summary class="link">{say("kill")}</summary>
+          {how}
+        </details>
+      )}
+    </>
+  );
+}
+
+interface Props {
+  readonly context: string;
+  readonly onOrder: () => Promise<void>;
+}
+
+function Stop({ context: name, onOrder, isStopped, onDone }: Props & { isStopped: boolean; onDone: () => void }) {
+  const [wasStopped, setWasStopped] = useState(false);
+  const turn = (to: "stop" | "start") => async () => {
+    await request("POST", `/actuator/contexts/${name}/${to}`, { body: {} });
+    setWasStopped(true);
+    onDone();
+  };
+  if (isStopped)
+    return (
+      <>
+        <p aria-live="polite">{say("stopped", { name })}</p>
+        <div class="row">
+          <Act kind="main" onAct={onOrder}>
+            {say("orderAgain")}
+          </Act>
+          <Act onAct={turn("start")}>{say("start", { name })}</Act>
+        </div>
+      </>
+    );
+  return (
+    <div class="row">
+      <p aria-live="polite" class={wasStopped ? "good" : ""}>
+        {say(wasStopped ? "nothingLost" : "stopWhy", { name })}
+      </p>
+      <Act kind="danger" onAct={turn("stop")}>
+        {say("stop", { name })}
+      </Act>
+    </div>
+  );
+}
+
+/** The third step. `context`: the one to stop. Where the node lets nobody manage it from here, the process can still be killed. */
+function Break(props: Props) {
+  const [contexts, reload] = useLoaded<readonly ContextState[]>("/actuator/contexts");
+  const { data, loading } = contexts.value;
+  const found = data?.find(({ name }) => name === props.context);
+  if (loading) return null;
+  return (
+    <>
+      {found && <Stop {...props} isStopped={found.state === "stopped"} onDone={reload} />}
+      <Kill isAll={!found} />
+    </>
+  );
+}
+
+/** Where to go from here. */
+function LookAround() {
+  const pages = pagesOfSystem.filter(isListed);
+  return (
+    <nav class="row around" aria-label={say("lookAround")}>
+      <span>{say("lookAround")}</span>
+      {pages.map(page => (
+        <a key={page.path} class="button" href={href(page.path)}>
+          {page.title()}
+        </a>
+      ))}
+      {hasRole("operator") && (
+        <a class="button" href={href("console")}>
+          {sayPart("console")}
+        </a>
+      )}
+    </nav>
+  );
+}
 
 const SOON_MS = 1000; // for what no event tells: a message to a customer
 
@@ -61,15 +175,11 @@ function Happened({ path }: { path: string }) {
 /** Until the customer had his answer. */
 const answeredMs = ({ steps: [root], durationMs }: Tree) => root?.committedMs ?? root?.handledMs ?? durationMs;
 
-function useFirst({ collection, body }: First) {
-  return async () => {
-    const made = await request<object>("POST", `/${collection}`, { body: await body() });
-    setQuery({ order: String(numbered(made).id) });
-  };
-}
-
 function Steps({ first }: { first: First }) {
-  const order = useFirst(first);
+  const order = async () => {
+    const made = await create(`/${first.collection}`, await first.body());
+    setQuery({ order: String(made.id) });
+  };
   const id = place.value.query.get("order");
   return (
     <ol class="first-steps">
@@ -82,7 +192,7 @@ function Steps({ first }: { first: First }) {
         <h2>{say("happened")}</h2>
         {id ? <Happened key={id} path={`/${first.collection}/${id}`} /> : <p class="soon">{say("happenedSoon")}</p>}
       </li>
-      {mayBreak() && (
+      {hasRole("operator") && (
         <li>
           <h2>{say("breakIt")}</h2>
           <Break context={first.stops} onOrder={order} />
@@ -92,8 +202,8 @@ function Steps({ first }: { first: First }) {
   );
 }
 
-export function Welcome() {
-  const first = firstOf(systemName);
+export default function Welcome() {
+  const first = firsts[systemName];
   return (
     <div class="welcome">
       <h1>{say("title")}</h1>

@@ -6,18 +6,14 @@ import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
 import { hasRole } from "../../../web/core/session";
 import { Act } from "../../../web/parts/act";
-import { Badge } from "../../../web/parts/badge";
 import { me } from "../../../web/parts/me";
+import { explained } from "../../../web/parts/notices";
 import { Quantity } from "../../../web/parts/quantity";
-import { explained } from "../../../web/parts/refusals";
-import { Empty, Shown } from "../../../web/parts/shown";
+import { Badge } from "../../../web/parts/values";
 import { Customer } from "./customer";
-import { type Food, useFoods } from "./foods";
-import type { components } from "./schema";
+import { type Food, FoodCards } from "./foods";
 import { say } from "./texts";
 import "./breakfast.css";
-
-type Order = components["schemas"]["order"];
 
 const FEW = 5;
 
@@ -31,12 +27,13 @@ function Offer({ food, customer }: { food: Food; customer: string }) {
   const qty = Math.max(1, Math.min(wanted, food.stock)); // others order meanwhile
   const order = async () => {
     const body = { qty, foodcaltalogid: food.foodCatalogId, customerid: Number(customer) };
-    await explained(request<Order>("POST", "/orders", { body }), {
+    await explained(request("POST", "/orders", { body }), {
       conflict: say("notEnough", { food: food.name }),
       "invalid-field": say("notACustomer", { id: customer }),
     });
     want(1);
   };
+  const done = say("ordered", { food: food.name, qty });
   return (
     <div class="food">
       <h2>{food.name}</h2>
@@ -46,12 +43,7 @@ function Offer({ food, customer }: { food: Food; customer: string }) {
       </p>
       <div class="row">
         <Quantity label={say("howMany", { food: food.name })} value={qty} max={food.stock} onChange={want} />
-        <Act
-          kind="main"
-          disabled={food.stock === 0 || !customer}
-          onAct={order}
-          done={say("ordered", { food: food.name, qty })}
-        >
+        <Act kind="main" disabled={food.stock === 0 || !customer} onAct={order} done={done}>
           {say("order", { sum: money(food.price * qty) })}
         </Act>
       </div>
@@ -59,35 +51,18 @@ function Offer({ food, customer }: { food: Food; customer: string }) {
   );
 }
 
-function Offers({ customer }: { customer: string }) {
-  const [loaded, foods, readAgain] = useFoods();
-  return (
-    <Shown of={loaded} onRetry={readAgain}>
-      {() =>
-        foods.length === 0 ? (
-          <Empty>
-            {say("nothingToEat")} {hasRole("manager") && <a href={href("supply")}>{say("toSupply")}</a>}
-          </Empty>
-        ) : (
-          <ul class="cards">
-            {foods.map(food => (
-              <li key={food.id} class="card">
-                <Offer food={food} customer={customer} />
-              </li>
-            ))}
-          </ul>
-        )
-      }
-    </Shown>
+export default function Catalogue() {
+  const customer = me("customerid");
+  const empty = (
+    <>
+      {say("nothingToEat")} {hasRole("manager") && <a href={href("supply")}>{say("toSupply")}</a>}
+    </>
   );
-}
-
-export function Catalogue() {
   return (
     <>
       <h1>{say("catalogue")}</h1>
       <Customer>{() => null}</Customer>
-      <Offers customer={me("customerid")} />
+      <FoodCards empty={empty}>{food => <Offer food={food} customer={customer} />}</FoodCards>
     </>
   );
 }

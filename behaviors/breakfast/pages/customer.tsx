@@ -1,16 +1,15 @@
 // Who orders. A newcomer joins here, and gets a number; a customer changes what is known of him, and leaves.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import { useLoaded } from "../../../web/core/live";
 import { request } from "../../../web/core/node";
+import { create } from "../../../web/core/rows";
 import { hasRole, own } from "../../../web/core/session";
-import { EditForm } from "../../../web/parts/edit_form";
-import { type Field, Form, type Values } from "../../../web/parts/form";
+import { Sure } from "../../../web/parts/act";
+import { Details } from "../../../web/parts/details";
+import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
 import { Me, me, setMe } from "../../../web/parts/me";
-import { numbered } from "../../../web/parts/numbered";
 import { Empty, Shown } from "../../../web/parts/shown";
-import { Sure } from "../../../web/parts/sure";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -33,30 +32,26 @@ const fieldsOf = (person?: Person): readonly Field[] => [
 ];
 
 async function join(values: Values): Promise<void> {
-  const { id } = numbered(await request<object>("POST", "/customers", { body: values }));
+  const { id } = await create("/customers", values);
   setMe("customerid", String(id));
 }
 
 const Join = () => (
   <details>
-    <summary>{say("newHere")}</summary>
+    <summary class="link">{say("newHere")}</summary>
     <Form fields={fieldsOf()} send={say("join")} onSend={join} />
   </details>
 );
 
 function Known({ path }: { path: string }) {
   const [person, readAgain] = useLoaded<Person>(path);
+  const leave = () => request("DELETE", path).then(() => setMe("customerid", ""));
   return (
     <Shown of={person} onRetry={readAgain}>
       {now => (
         <>
           <EditForm path={path} row={now} fields={fieldsOf(now)} send={say("save")} onSaved={readAgain} />
-          <Sure
-            keep={say("stay")}
-            question={say("leaveQuestion")}
-            onAct={() => request("DELETE", path).then(() => setMe("customerid", ""))}
-            done={say("hasLeft")}
-          >
+          <Sure keep={say("stay")} question={say("leaveQuestion")} onAct={leave} done={say("hasLeft")}>
             {say("leave")}
           </Sure>
         </>
@@ -66,15 +61,11 @@ function Known({ path }: { path: string }) {
 }
 
 /** What is known of a customer, for himself. */
-export function Membership({ customer }: { customer: string }) {
-  const [isOpen, setIsOpen] = useState(false);
-  return (
-    <details onToggle={event => setIsOpen(event.currentTarget.open)}>
-      <summary>{say("myData")}</summary>
-      {isOpen && <Known path={`/customers/${customer}`} />}
-    </details>
-  );
-}
+export const Membership = ({ customer }: { customer: string }) => (
+  <Details title={say("myData")}>
+    <Known path={`/customers/${customer}`} />
+  </Details>
+);
 
 export function Customer({ children }: { children: (customer: string) => ComponentChildren }) {
   const known = me("customerid");

@@ -1,13 +1,11 @@
 // The riders' board: what waits, what is on its way, and what has arrived since the page was opened.
 
 import { useState } from "preact/hooks";
-import { useEvents, useLoaded } from "../../../web/core/live";
+import { eventsOf, useEvents, useLoaded } from "../../../web/core/live";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
-import { Board, type Column } from "../../../web/parts/board";
-import { useBoardRows } from "../../../web/parts/board_rows";
-import { type Numbered, rowsOf } from "../../../web/parts/numbered";
-import { eventsOf } from "../../../web/parts/own_rows";
-import { type Food, foodName, useFoods } from "./foods";
+import { Board, type Column, useBoardRows } from "../../../web/parts/board";
+import { useFoodNames } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -19,13 +17,19 @@ const ARRIVED_MAX = 20;
 
 const open: readonly Delivery["status"][] = ["Ordered", "Delivery Start"];
 
+interface ContentProps {
+  readonly id: number;
+  readonly newest: readonly Order[] | undefined;
+  readonly foodName: (id: number) => string;
+}
+
 /** What is in an order, for who may know: riders see the numbers. */
-function Content({ id, newest, foods }: { id: number; newest: readonly Order[] | undefined; foods: readonly Food[] }) {
+function Content({ id, newest, foodName }: ContentProps) {
   const known = newest?.find(({ orderid }) => orderid === id);
   const isOlder = newest !== undefined && !known && id < (newest.at(-1)?.orderid ?? 0);
   const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined);
   const order = known ?? alone.value.data;
-  return <small>{order && `${foodName(foods, order.foodcatlogid)} × ${order.qty}`}</small>;
+  return <small>{order && `${foodName(order.foodcatlogid)} × ${order.qty}`}</small>;
 }
 
 function useNewestOrders(): readonly Order[] | undefined {
@@ -47,12 +51,12 @@ function useArrived(): readonly Delivery[] {
   return arrived;
 }
 
-export function Delivery() {
+export default function Delivery() {
   const deliveries = useBoardRows<Delivery>("deliveries", "delivery", open);
   const newest = useNewestOrders();
-  const [, foods] = useFoods();
+  const foodName = useFoodNames();
   const arrived = useArrived();
-  const moveTo = (status: Delivery["status"]) => (delivery: Delivery) => deliveries.move(delivery, status);
+  const { moveTo } = deliveries;
   const columns: readonly Column<Delivery>[] = [
     {
       title: say("toSend"),
@@ -80,7 +84,7 @@ export function Delivery() {
         {({ id }) => (
           <>
             <strong>{say("orderNumber", { id })}</strong>
-            <Content id={id} newest={newest} foods={foods} />
+            <Content id={id} newest={newest} foodName={foodName} />
           </>
         )}
       </Board>

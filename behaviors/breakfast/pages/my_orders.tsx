@@ -2,13 +2,13 @@
 
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/parts/numbered";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
-import { explained } from "../../../web/parts/refusals";
-import { Sure } from "../../../web/parts/sure";
-import { type Step, stepsTo, Way } from "../../../web/parts/way";
+import type { Numbered } from "../../../web/core/rows";
+import { Sure } from "../../../web/parts/act";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
+import { explained } from "../../../web/parts/notices";
+import { type Step, stepsCanceled, stepsTo, Way } from "../../../web/parts/way";
 import { Customer, Membership } from "./customer";
-import { type Food, foodName, useFoods } from "./foods";
+import { useFoodNames } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -20,28 +20,16 @@ const isCanceled = ({ status }: Order) => status === "Cancelled-delivery";
 const isDelivered = ({ status }: Order) => status === "Delivery Completed";
 
 function stepsOf(order: Order): readonly Step[] {
-  if (isCanceled(order))
-    return [
-      { label: say("stepOrdered"), state: "done" },
-      { label: say("stepCanceled"), state: "off" },
-    ];
+  if (isCanceled(order)) return stepsCanceled(say("stepOrdered"), say("stepCanceled"));
   const labels = [say("stepOrdered"), say("stepOnTheWay"), say("stepDelivered")];
   return stepsTo(labels, Math.max(0, way.indexOf(order.status ?? "")));
 }
 
-function OrderCard({
-  order,
-  foods,
-  onCancel,
-}: {
-  order: Order;
-  foods: readonly Food[];
-  onCancel: () => Promise<void>;
-}) {
+function OrderCard({ order, food, onCancel }: { order: Order; food: string; onCancel: () => Promise<void> }) {
   return (
     <>
       <h2>
-        {foodName(foods, order.foodcatlogid)} × {order.qty}
+        {food} × {order.qty}
       </h2>
       <Way steps={stepsOf(order)} />
       {!isCanceled(order) && !isDelivered(order) && (
@@ -54,7 +42,7 @@ function OrderCard({
 }
 
 function OrdersOf({ customer }: { customer: string }) {
-  const [, foods] = useFoods();
+  const foodName = useFoodNames();
   const orders = useOwnRows<Order>(`/myOrders/search/findByCustomerid?customerid=${customer}`, {
     when: event => event.context === "order" || event.context === "delivery",
     underWay: order => (isCanceled(order) || isDelivered(order) ? undefined : `/orders/${order.id}`),
@@ -63,19 +51,14 @@ function OrdersOf({ customer }: { customer: string }) {
     await explained(request("DELETE", `/orders/${order.id}`), { conflict: say("tooLate") });
     orders.put({ ...order, status: "Cancelled-delivery" });
   };
-  const empty = (
-    <>
-      {say("noOrders")} <a href={href("catalogue")}>{say("toCatalogue")}</a>
-    </>
-  );
   return (
-    <Cards of={orders} empty={empty}>
-      {order => <OrderCard order={order} foods={foods} onCancel={() => cancel(order)} />}
+    <Cards of={orders} empty={say("noOrders")} next={<a href={href("catalogue")}>{say("toCatalogue")}</a>}>
+      {order => <OrderCard order={order} food={foodName(order.foodcatlogid)} onCancel={() => cancel(order)} />}
     </Cards>
   );
 }
 
-export function MyOrders() {
+export default function MyOrders() {
   return (
     <>
       <h1>{say("myOrders")}</h1>

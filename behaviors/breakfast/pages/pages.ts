@@ -7,25 +7,15 @@ export const pages: readonly Page[] = [
   {
     path: "catalogue",
     title: () => say("catalogue"),
-    load: async () => (await import("./catalogue")).Catalogue,
+    load: () => import("./catalogue"),
     roles: ["customer", "manager"],
   },
   {
     path: "my-orders",
     title: () => say("myOrders"),
-    load: async () => (await import("./my_orders")).MyOrders,
+    load: () => import("./my_orders"),
     roles: ["customer", "manager"],
   },
-  {
-    path: "delivery",
-    title: () => say("delivery"),
-    load: async () => (await import("./delivery")).Delivery,
-    roles: ["rider", "manager"],
-  },
-  {
-    path: "supply",
-    title: () => say("supply"),
-    load: async () => (await import("./supply")).Supply,
-    roles: ["manager"],
-  },
+  { path: "delivery", title: () => say("delivery"), load: () => import("./delivery"), roles: ["rider", "manager"] },
+  { path: "supply", title: () => say("supply"), load: () => import("./supply"), roles: ["manager"] },
 ];

@@ -1,15 +1,13 @@
 // What the manager offers: new foods, and the stock and price of those that are there.
 
-import { useState } from "preact/hooks";
 import { money, number } from "../../../web/core/format";
-import { useLoaded } from "../../../web/core/live";
+import { anyEventOf, useLoaded } from "../../../web/core/live";
 import { request } from "../../../web/core/node";
-import { EditForm } from "../../../web/parts/edit_form";
-import { type Field, Form, type Values } from "../../../web/parts/form";
-import { eventsOf } from "../../../web/parts/own_rows";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { Sure } from "../../../web/parts/sure";
-import { type Food, useFoods } from "./foods";
+import { Sure } from "../../../web/parts/act";
+import { Details } from "../../../web/parts/details";
+import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
+import { Shown } from "../../../web/parts/shown";
+import { type Food, FoodCards } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./breakfast.css";
@@ -19,44 +17,19 @@ type Catalog = components["schemas"]["foodCatalog"];
 const STOCK_MAX = 1_000_000_000_000;
 const PRICE_MAX = 1_000_000_000;
 
+const amount = { kind: "number", required: true, min: 0 } as const;
+
 const fieldsOf = (food?: Catalog): readonly Field[] => [
-  {
-    name: "name",
-    label: say("foodName"),
-    kind: "text",
-    required: true,
-    maxLength: 100,
-    ...(food && { value: food.name }),
-  },
-  {
-    name: "price",
-    label: say("price"),
-    kind: "number",
-    required: true,
-    min: 0,
-    max: PRICE_MAX,
-    step: "any",
-    ...(food && { value: food.price }),
-  },
-  {
-    name: "stock",
-    label: say("stock"),
-    kind: "number",
-    required: true,
-    min: 0,
-    max: STOCK_MAX,
-    step: 1,
-    ...(food && { value: food.stock }),
-  },
+  { name: "name", label: say("foodName"), kind: "text", required: true, maxLength: 100, value: food?.name },
+  { name: "price", label: say("price"), ...amount, max: PRICE_MAX, step: "any", value: food?.price },
+  { name: "stock", label: say("stock"), ...amount, max: STOCK_MAX, step: 1, value: food?.stock },
 ];
 
 const add = (values: Values) => request("POST", "/foodCatalogs", { body: values });
 
 /** The view of the foods has no versions: what is changed is read itself. */
 function Change({ path }: { path: string }) {
-  const [food, readAgain] = useLoaded<Catalog>(path, {
-    after: { stream: eventsOf("foodCatalog"), when: event => event.context === "foodCatalog" },
-  });
+  const [food, readAgain] = useLoaded<Catalog>(path, { after: anyEventOf("foodCatalog") });
   return (
     <Shown of={food} onRetry={readAgain}>
       {now => <EditForm path={path} row={now} fields={fieldsOf(now)} send={say("save")} onSaved={readAgain} />}
@@ -65,29 +38,23 @@ function Change({ path }: { path: string }) {
 }
 
 function Offered({ food }: { food: Food }) {
-  const [changes, setChanges] = useState(false);
   const path = `/foodCatalogs/${food.foodCatalogId}`;
+  const remove = () => request("DELETE", path);
   return (
     <>
       <h2>{food.name}</h2>
       <p>{say("atPrice", { price: money(food.price), count: number(food.stock) })}</p>
-      <details onToggle={event => setChanges(event.currentTarget.open)}>
-        <summary>{say("change")}</summary>
-        {changes && <Change path={path} />}
-      </details>
-      <Sure
-        keep={say("keep")}
-        question={say("removeQuestion", { food: food.name })}
-        onAct={() => request("DELETE", path)}
-      >
+      <Details title={say("change")}>
+        <Change path={path} />
+      </Details>
+      <Sure keep={say("keep")} question={say("removeQuestion", { food: food.name })} onAct={remove}>
         {say("remove")}
       </Sure>
     </>
   );
 }
 
-export function Supply() {
-  const [loaded, foods, readAgain] = useFoods();
+export default function Supply() {
   return (
     <>
       <h1>{say("supply")}</h1>
@@ -95,21 +62,7 @@ export function Supply() {
         <h2>{say("newFood")}</h2>
         <Form fields={fieldsOf()} send={say("offer")} onSend={add} clears />
       </section>
-      <Shown of={loaded} onRetry={readAgain}>
-        {() =>
-          foods.length === 0 ? (
-            <Empty>{say("noFoods")}</Empty>
-          ) : (
-            <ul class="cards">
-              {foods.map(food => (
-                <li key={food.id} class="card">
-                  <Offered food={food} />
-                </li>
-              ))}
-            </ul>
-          )
-        }
-      </Shown>
+      <FoodCards empty={say("noFoods")}>{food => <Offered food={food} />}</FoodCards>
     </>
   );
 }

@@ -1,36 +1,68 @@
 // The barista's board: what is new, what is being made, what is ready. One tap moves a drink on.
 
+import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { useEvents } from "../../../web/core/live";
-import { Board, type Column } from "../../../web/parts/board";
-import { type BoardRows, useBoardRows } from "../../../web/parts/board_rows";
-import type { Numbered } from "../../../web/parts/numbered";
-import { eventsOf } from "../../../web/parts/own_rows";
-import { Time } from "../../../web/parts/time";
-import { allowBell, isBellAllowed, isBellOn, ring, switchBell } from "./bell";
-import { Cup } from "./cup";
-import { nameOf } from "./menu";
+import { eventsOf, useEvents } from "../../../web/core/live";
+import type { Numbered } from "../../../web/core/rows";
+import { Board, type BoardRows, type Column, useBoardRows } from "../../../web/parts/board";
+import { Time } from "../../../web/parts/values";
+import { Cup, nameOf } from "./menu";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./barista.css";
+
+const QUIET_MS = 1500; // however many come
+
+const isBellOn = signal(globalThis.localStorage?.getItem("crema.bell") !== "off");
+const isBellAllowed = signal(false);
+
+let sound: AudioContext | undefined;
+let rangAt = 0;
+
+function switchBell(): void {
+  isBellOn.value = !isBellOn.value;
+  localStorage.setItem("crema.bell", isBellOn.value ? "on" : "off");
+}
+
+/** To be called when the page is touched. */
+async function allowBell(): Promise<void> {
+  sound ??= new AudioContext();
+  await sound.resume();
+  isBellAllowed.value = sound.state === "running";
+}
+
+function strike(context: AudioContext, hertz: number, at: number): void {
+  const tone = new OscillatorNode(context, { type: "triangle", frequency: hertz });
+  const loudness = new GainNode(context, { gain: 0 });
+  loudness.gain.setValueAtTime(0.4, at);
+  loudness.gain.exponentialRampToValueAtTime(0.001, at + 0.9);
+  tone.connect(loudness).connect(context.destination);
+  tone.start(at);
+  tone.stop(at + 0.9);
+}
+
+function ring(): void {
+  if (!sound || !isBellOn.value || Date.now() - rangAt < QUIET_MS) return;
+  rangAt = Date.now();
+  strike(sound, 1318, sound.currentTime);
+  strike(sound, 1046, sound.currentTime + 0.25);
+}
 
 type Row = components["schemas"]["drink"];
 type Drink = Pick<Row, "productName" | "qty" | "createTime" | "status"> & Numbered;
 
 const open: readonly Row["status"][] = ["PaymentApproved", "Receipted", "Made"];
 
+/** Rings when a drink is ordered. Browsers are silent until somebody has touched the page. */
 function Bell() {
   useEvents(eventsOf("drink"), ({ events }) => {
     if (events.some(({ eventType }) => eventType === "DrinkOrdered")) ring();
   });
   useEffect(() => {
-    const touched = () => void allowBell();
-    addEventListener("pointerdown", touched, { once: true });
-    addEventListener("keydown", touched, { once: true });
-    return () => {
-      removeEventListener("pointerdown", touched);
-      removeEventListener("keydown", touched);
-    };
+    const end = new AbortController();
+    for (const name of ["pointerdown", "keydown"])
+      addEventListener(name, () => void allowBell(), { once: true, signal: end.signal });
+    return () => end.abort();
   }, []);
   return (
     <>
@@ -60,7 +92,7 @@ function What({ id, productName, qty, createTime }: Drink) {
 }
 
 function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
-  const moveTo = (status: Row["status"]) => (drink: Drink) => drinks.move(drink, status);
+  const { moveTo } = drinks;
   return [
     {
       title: say("new"),
@@ -88,7 +120,7 @@ function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
   ];
 }
 
-export function Barista() {
+export default function Barista() {
   const drinks = useBoardRows<Drink>("drinks", "drink", open);
   return (
     <div class="barista">

@@ -2,16 +2,26 @@
 
 import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
-import { money as inCurrency, nodeCurrency } from "../../../web/core/format";
+import { dayInShop, money as inCurrency } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";
 import { read } from "../../../web/core/node";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
-import { dayInShop, shopZone } from "../../../web/core/shop_time";
+import { nodeCurrency, shopZone } from "../../../web/core/site";
 import type { PageProps } from "../../../web/pages";
-import { type Numbered, rowsOf } from "../../../web/parts/numbered";
 import { Shown } from "../../../web/parts/shown";
-import { minorUnitsOf } from "./minor_units";
 import type { components } from "./schema";
+
+// ISO 4217's own list. Intl tells how many digits people write, which is fewer for some (IQD) and may change with the browser's version.
+const notTwo: Readonly<Record<number, string>> = {
+  0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
+  3: "BHD IQD JOD KWD LYD OMR TND",
+  4: "CLF UYW",
+};
+
+/** Amounts are whole numbers of a currency's minor unit: won, cents. How many of them make one: 100 of "EUR". 1 without a currency. */
+export const minorUnitsOf = (currency: string): number =>
+  currency ? 10 ** Number(Object.entries(notTwo).find(([, codes]) => codes.includes(currency))?.[0] ?? 2) : 1;
 
 export type SetUp = components["schemas"]["shop"];
 

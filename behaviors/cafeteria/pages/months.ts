@@ -1,12 +1,9 @@
 // Months as the sales have them, "202602", and their days, "2026-02-28".
 
-import { language } from "../../../web/core/preferences";
+import { calendarFormat } from "../../../web/core/format";
 
 const dateIn = (yyyymm: string, monthsLater = 0, day = 1) =>
   new Date(Date.UTC(Number(yyyymm.slice(0, 4)), Number(yyyymm.slice(4)) - 1 + monthsLater, day));
-
-const named = (date: Date, how: Intl.DateTimeFormatOptions) =>
-  new Intl.DateTimeFormat(language.value === "ko" ? "ko-KR" : "en-GB", { ...how, timeZone: "UTC" }).format(date);
 
 export const monthOf = (day: string) => day.slice(0, 7).replace("-", "");
 
@@ -24,7 +21,8 @@ export const daysOf = (yyyymm: string): readonly string[] =>
   );
 
 /** "Feb 2026". */
-export const monthName = (yyyymm: string) => named(dateIn(yyyymm), { month: "short", year: "numeric" });
+export const monthName = (yyyymm: string) => calendarFormat({ month: "short", year: "numeric" }).format(dateIn(yyyymm));
 
 /** "Sat 28 Feb". */
-export const dayName = (day: string) => named(new Date(day), { weekday: "short", day: "numeric", month: "short" });
+export const dayName = (day: string) =>
+  calendarFormat({ weekday: "short", day: "numeric", month: "short" }).format(new Date(day));

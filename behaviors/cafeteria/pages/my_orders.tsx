@@ -1,42 +1,35 @@
 // All orders of one phone number, the newest first.
 
 import { href } from "../../../web/core/router";
-import { More } from "../../../web/parts/endless";
+import { List } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
-import { Empty, Shown } from "../../../web/parts/shown";
+import { Empty } from "../../../web/parts/shown";
 import { inShop } from "./in_shop";
-import { OrderCard } from "./order_card";
-import { useOrders } from "./orders";
+import { OrderCard, useOrders } from "./orders";
 import { say } from "./texts";
 
 function Orders({ phone }: { phone: string }) {
   const live = useOrders(phone);
+  const empty = (
+    <>
+      <Empty>{say("noOrders")}</Empty>
+      <a class="button main" href={href("shop")}>
+        {say("goToShop")}
+      </a>
+    </>
+  );
   return (
-    <Shown of={live.newest} onRetry={live.reload}>
-      {() =>
-        live.rows.length === 0 ? (
-          <>
-            <Empty>{say("noOrders")}</Empty>
-            <a class="button main" href={href("shop")}>
-              {say("goToShop")}
-            </a>
-          </>
-        ) : (
-          <>
-            <ul class="orders all">
-              {live.rows.map(order => (
-                <OrderCard key={order.id} order={order} live={live} />
-              ))}
-            </ul>
-            <More of={live} />
-          </>
-        )
-      }
-    </Shown>
+    <List of={live} empty={empty}>
+      <ul class="orders all">
+        {live.rows.map(order => (
+          <OrderCard key={order.id} order={order} live={live} />
+        ))}
+      </ul>
+    </List>
   );
 }
 
-export const MyOrders = inShop(() => (
+export default inShop(() => (
   <>
     <h1>{say("myOrders")}</h1>
     <Me field="phoneNumber" label={say("ordersOf")} kind="phone">

@@ -5,11 +5,11 @@ import { number } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";
 import { href } from "../../../web/core/router";
 import type { PageProps } from "../../../web/pages";
-import { SaveCsv } from "../../../web/parts/save_csv";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { currency, inShop, money, timeZone, today } from "./in_shop";
+import { SaveCsv } from "../../../web/parts/act";
+import { Shown } from "../../../web/parts/shown";
+import { type Column, Table } from "../../../web/parts/table";
+import { currency, inShop, minorUnitsOf, money, timeZone, today } from "./in_shop";
 import { nameOf } from "./menu";
-import { minorUnitsOf } from "./minor_units";
 import { dayName, daysOf, monthAfter, monthName, monthOf } from "./months";
 import type { components } from "./schema";
 import { say } from "./texts";
@@ -74,30 +74,14 @@ function DayChart({ month, days, chosen, onChoose }: ChartProps) {
 
 function BestProducts({ query }: { query: string }) {
   const [products, again] = useSums(`${query}&sort=sumAmt,desc&size=${BEST}`);
+  const columns: readonly Column<Sum>[] = [
+    { title: say("bestProducts"), cell: ({ productName }) => nameOf(productName ?? "") },
+    { title: say("qty"), class: "number", cell: ({ qty }) => number(qty) },
+    { title: say("sumAmt"), class: "number", cell: ({ sumAmt }) => money(sumAmt) },
+  ];
   return (
     <Shown of={products} onRetry={again}>
-      {all => (
-        <div class="table">
-          <table>
-            <thead>
-              <tr>
-                <th>{say("bestProducts")}</th>
-                <th class="number">{say("qty")}</th>
-                <th class="number">{say("sumAmt")}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {all.map(({ productName, qty, sumAmt }) => (
-                <tr key={productName}>
-                  <td>{nameOf(productName ?? "")}</td>
-                  <td class="number">{number(qty)}</td>
-                  <td class="number">{money(sumAmt)}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      {all => <Table rows={all} keyOf={({ productName }) => productName} columns={columns} />}
     </Shown>
   );
 }
@@ -107,28 +91,24 @@ function Month({ month }: { month: string }) {
   const [days, again] = useSums(`sumOfMonthByDay?yyyymm=${month}`);
   const units = minorUnitsOf(currency());
   return (
-    <Shown of={days} onRetry={again}>
-      {all =>
-        all.length === 0 ? (
-          <Empty>{say("nothingSold")}</Empty>
-        ) : (
-          <>
-            <DayChart month={month} days={all} chosen={day} onChoose={choose} />
-            <h2>{day ? dayName(day) : say("wholeMonth")}</h2>
-            <Totals days={all.filter(sum => !day || sum.day === day)} />
-            <BestProducts query={day ? `sumOfDayByProduct?day=${day}` : `sumOfMonthByProduct?yyyymm=${month}`} />
-            <p class="row">
-              <SaveCsv path={`${SUMS}/sumOfMonthByDayAndProduct?yyyymm=${month}`} name={`report-${month}`} />
-              {units > 1 && <small>{say("inMinorUnits", { units, one: money(units) })}</small>}
-            </p>
-          </>
-        )
-      }
+    <Shown of={days} onRetry={again} empty={say("nothingSold")}>
+      {all => (
+        <>
+          <DayChart month={month} days={all} chosen={day} onChoose={choose} />
+          <h2>{day ? dayName(day) : say("wholeMonth")}</h2>
+          <Totals days={all.filter(sum => !day || sum.day === day)} />
+          <BestProducts query={day ? `sumOfDayByProduct?day=${day}` : `sumOfMonthByProduct?yyyymm=${month}`} />
+          <p class="row">
+            <SaveCsv path={`${SUMS}/sumOfMonthByDayAndProduct?yyyymm=${month}`} name={`report-${month}`} />
+            {units > 1 && <small>{say("inMinorUnits", { units, one: money(units) })}</small>}
+          </p>
+        </>
+      )}
     </Shown>
   );
 }
 
-export const Report = inShop(({ rest }: PageProps) => {
+export default inShop(({ rest }: PageProps) => {
   const month = /^[1-9]\d{3}(0[1-9]|1[0-2])$/.test(rest) ? rest : monthOf(today());
   const [before, after] = [monthAfter(month, -1), monthAfter(month, 1)];
   return (

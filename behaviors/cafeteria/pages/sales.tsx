@@ -4,17 +4,18 @@ import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { NodeEvent } from "../../../web/core/events";
 import { type Options, useLoaded } from "../../../web/core/live";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
-import { More, useRows } from "../../../web/parts/endless";
-import { Form } from "../../../web/parts/form";
+import { SaveCsv } from "../../../web/parts/act";
+import { Form, type Values } from "../../../web/parts/form";
+import { List, useRows } from "../../../web/parts/lists";
 import { me } from "../../../web/parts/me";
-import { type Numbered, rowsOf } from "../../../web/parts/numbered";
-import { SaveCsv } from "../../../web/parts/save_csv";
-import { Empty, Shown } from "../../../web/parts/shown";
+import { Empty } from "../../../web/parts/shown";
+import { type Column, Table } from "../../../web/parts/table";
 import { inShop, money, today } from "./in_shop";
 import { nameOf } from "./menu";
 import { lastMonths, monthName } from "./months";
-import { mayBeOf } from "./orders";
+import { mayBeOf, phoneField } from "./orders";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./sales.css";
@@ -65,78 +66,49 @@ function Months({ phone }: { phone: string }) {
   );
 }
 
-function Entries({ entries }: { entries: readonly Entry[] }) {
-  return (
-    <div class="table">
-      <table>
-        <thead>
-          <tr>
-            <th>{say("what")}</th>
-            <th class="number">{say("amount")}</th>
-            <th class="number">{say("sumAfter")}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {entries.map(({ id, orderId, productName, amt, yyyymm, sumAmt }) => (
-            <tr key={id}>
-              <td>
-                {nameOf(productName)} {amt < 0 && <span class="bad">{say("takenBack")}</span>}
-                <small>
-                  #{orderId}, {monthName(yyyymm)}
-                </small>
-              </td>
-              <td class="number">{money(amt)}</td>
-              <td class="number">{money(sumAmt)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
-}
+const Bought = ({ orderId, productName, amt, yyyymm }: Entry) => (
+  <>
+    {nameOf(productName)} {amt < 0 && <span class="bad">{say("takenBack")}</span>}
+    <small>
+      #{orderId}, {monthName(yyyymm)}
+    </small>
+  </>
+);
 
 function Ledger({ phone }: { phone: string }) {
   const when = (event: NodeEvent) => mayBeOf(event, phone) && event.context === "sale";
   const path = `/salePages/search/findByPhoneNumber?${of(phone)}`;
   const ledger = useRows<Entry>(path, follow(when));
+  const columns: readonly Column<Entry>[] = [
+    { title: say("what"), cell: Bought },
+    { title: say("amount"), class: "number", cell: ({ amt }) => money(amt) },
+    { title: say("sumAfter"), class: "number", cell: ({ sumAmt }) => money(sumAmt) },
+  ];
   return (
     <section>
       <h2>{say("ledger")}</h2>
-      <Shown of={ledger.newest} onRetry={ledger.reload}>
-        {() =>
-          ledger.rows.length === 0 ? (
-            <Empty>{say("noSales")}</Empty>
-          ) : (
-            <>
-              <SaveCsv path={path} name="sales" />
-              <Entries entries={ledger.rows} />
-              <More of={ledger} />
-            </>
-          )
-        }
-      </Shown>
+      <List of={ledger} empty={<Empty>{say("noSales")}</Empty>}>
+        <SaveCsv path={path} name="sales" />
+        <Table rows={ledger.rows} keyOf={({ id }) => id} columns={columns} />
+      </List>
     </section>
   );
 }
 
-export const Sales = inShop(() => {
+export default inShop(() => {
   const [phone, setPhone] = useState(me("phoneNumber"));
-  const field = { name: "phoneNumber", label: say("phone"), kind: "phone", required: true, maxLength: 32 } as const;
+  const show = async (values: Values) => setPhone(String(values.phoneNumber).trim());
   const seesAll = hasRole("manager");
   return (
     <>
       <h1>{say(seesAll ? "salesOf" : "myMonths")}</h1>
       {seesAll && (
         <div class="whose">
-          <Form
-            fields={[{ ...field, value: phone }]}
-            send={say("show")}
-            onSend={async values => setPhone(String(values.phoneNumber).trim())}
-          />
+          <Form fields={[phoneField(phone)]} send={say("show")} onSend={show} />
         </div>
       )}
       {phone ? (
-        <div class="sales" key={phone}>
+        <div class="split sales" key={phone}>
           <Months phone={phone} />
           <Ledger phone={phone} />
         </div>

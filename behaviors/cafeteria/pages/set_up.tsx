@@ -3,32 +3,23 @@
 import { useState } from "preact/hooks";
 import { request } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
-import { Act } from "../../../web/parts/act";
+import { create } from "../../../web/core/rows";
+import { Act, Sure } from "../../../web/parts/act";
 import { type Field, Form, type Values } from "../../../web/parts/form";
 import { notify } from "../../../web/parts/notices";
-import { Empty, Shown } from "../../../web/parts/shown";
-import { Sure } from "../../../web/parts/sure";
-import { Cup } from "./cup";
-import { currency, inShop, money, type SetUp, setUp, timeZone } from "./in_shop";
-import { nameOf, type Product, useMenu } from "./menu";
-import { minorUnitsOf } from "./minor_units";
+import { Shown } from "../../../web/parts/shown";
+import { currency, inShop, minorUnitsOf, money, type SetUp, setUp, timeZone } from "./in_shop";
+import { Cup, nameOf, type Product, useMenu } from "./menu";
 import { say } from "./texts";
 import "./manager.css";
 
 function ShopForm() {
   const names = new Intl.DisplayNames(language.value, { type: "currency" });
   const choices = Intl.supportedValuesOf("currency").map(value => ({ value, label: `${value} · ${names.of(value)}` }));
+  const zones = { suggestions: Intl.supportedValuesOf("timeZone"), hint: say("timeZoneHint") };
   const fields: readonly Field[] = [
     { name: "currency", label: say("currency"), kind: "choice", choices, value: currency(), hint: say("currencyHint") },
-    {
-      name: "timeZone",
-      label: say("timeZone"),
-      kind: "text",
-      required: true,
-      suggestions: Intl.supportedValuesOf("timeZone"),
-      value: timeZone(),
-      hint: say("timeZoneHint"),
-    },
+    { name: "timeZone", label: say("timeZone"), kind: "text", required: true, value: timeZone(), ...zones },
     { name: "asksForEmail", label: say("asksForEmail"), kind: "yesNo", value: setUp.value?.asksForEmail ?? false },
   ];
   const save = async (body: Values) => {
@@ -42,34 +33,23 @@ function ShopForm() {
 function priceField(price?: number): Field {
   const units = minorUnitsOf(currency());
   const label = currency() ? `${say("price")} (${currency()})` : say("price");
-  return {
-    name: "price",
-    label,
-    kind: "number",
-    required: true,
-    min: 0,
-    step: 1 / units,
-    ...(price !== undefined && { value: price / units }),
-  };
+  const value = price === undefined ? undefined : price / units;
+  return { name: "price", label, kind: "number", required: true, min: 0, step: 1 / units, value };
 }
 
 const priceIn = (values: Values) => Math.round(Number(values.price) * minorUnitsOf(currency()));
 
-function ProductRow({
-  product: { id, productName, price, soldOut },
-  onChanged,
-}: {
-  product: Product;
-  onChanged: () => void;
-}) {
+function ProductRow({ product, onChanged }: { product: Product; onChanged: () => void }) {
+  const { id, productName, price, soldOut } = product;
   const [isPricing, setPricing] = useState(false);
   const send = async (method: "PATCH" | "DELETE", body?: object) => {
     await request(method, `/products/${id}`, { body });
     setPricing(false);
     onChanged();
   };
+  const savePrice = (values: Values) => send("PATCH", { price: priceIn(values) });
   return (
-    <li class="card">
+    <li class="card row">
       <Cup product={productName} />
       <p>
         <strong>{nameOf(productName)}</strong> {money(price)}{" "}
@@ -84,30 +64,22 @@ function ProductRow({
           {say("remove")}
         </Sure>
       </span>
-      {isPricing && (
-        <Form
-          fields={[priceField(price)]}
-          send={say("save")}
-          onSend={values => send("PATCH", { price: priceIn(values) })}
-        />
-      )}
+      {isPricing && <Form fields={[priceField(price)]} send={say("save")} onSend={savePrice} />}
     </li>
   );
 }
 
-export const SetUpPage = inShop(() => {
+export default inShop(() => {
   const [menu, readMenu] = useMenu();
   const name: Field = { name: "productName", label: say("product"), kind: "text", required: true, maxLength: 100 };
   const add = async (values: Values) => {
-    await request("POST", "/products", {
-      body: { productName: String(values.productName).trim(), price: priceIn(values) },
-    });
+    await create("/products", { productName: String(values.productName).trim(), price: priceIn(values) });
     readMenu();
   };
   return (
     <>
       <h1>{say("setUp")}</h1>
-      <div class="set-up">
+      <div class="split set-up">
         <section class="card" aria-label={say("theShop")}>
           <h2>{say("theShop")}</h2>
           <ShopForm />
@@ -117,18 +89,14 @@ export const SetUpPage = inShop(() => {
             <h2>{say("menu")}</h2>
             <Form fields={[name, priceField()]} send={say("add")} onSend={add} clears />
           </div>
-          <Shown of={menu} onRetry={readMenu}>
-            {all =>
-              all.length === 0 ? (
-                <Empty>{say("noMenu")}</Empty>
-              ) : (
-                <ul class="products">
-                  {all.map(product => (
-                    <ProductRow key={product.id} product={product} onChanged={readMenu} />
-                  ))}
-                </ul>
-              )
-            }
+          <Shown of={menu} onRetry={readMenu} empty={say("noMenu")}>
+            {all => (
+              <ul class="products">
+                {all.map(product => (
+                  <ProductRow key={product.id} product={product} onChanged={readMenu} />
+                ))}
+              </ul>
+            )}
           </Shown>
         </section>
       </div>

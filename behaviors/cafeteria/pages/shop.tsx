@@ -1,20 +1,17 @@
 // The shop: choose a drink, order and pay, and see it being made.
 
 import { useState } from "preact/hooks";
-import { request } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
 import { href } from "../../../web/core/router";
+import { create } from "../../../web/core/rows";
 import { own } from "../../../web/core/session";
 import { type Field, Form, type Values } from "../../../web/parts/form";
 import { me, setMe } from "../../../web/parts/me";
-import { numbered } from "../../../web/parts/numbered";
 import { Quantity } from "../../../web/parts/quantity";
 import { Empty, Shown } from "../../../web/parts/shown";
-import { Cup } from "./cup";
 import { inShop, money, setUp } from "./in_shop";
-import { nameOf, type Product, samples, useMenu } from "./menu";
-import { OrderCard } from "./order_card";
-import { type LiveOrders, type Order, useOrders } from "./orders";
+import { Cup, nameOf, type Product, samples, useMenu } from "./menu";
+import { type LiveOrders, type Order, OrderCard, phoneField, useOrders } from "./orders";
 import { say } from "./texts";
 import "./shop.css";
 
@@ -54,12 +51,10 @@ const emailFields = (): readonly Field[] =>
     ? [{ name: "email", label: say("email"), kind: "text", maxLength: 254, hint: say("emailHint") }]
     : [];
 
-// Whoever has signed in orders for himself.
+// Customers who have signed in order for themselves.
 function phoneFields(): readonly Field[] {
   if (own("phoneNumber")) return [];
-  const value = me("phoneNumber");
-  const field = { name: "phoneNumber", label: say("phone"), kind: "phone", required: true, maxLength: 32 } as const;
-  return [{ ...field, value, hint: say("phoneHint") }];
+  return [{ ...phoneField(me("phoneNumber")), hint: say("phoneHint") }];
 }
 
 // Where the chosen drink sells out, no other takes its place: nobody orders what she has not chosen.
@@ -73,8 +68,8 @@ function Counter({ menu, live }: { menu: readonly Product[]; live: LiveOrders })
     const phoneNumber = own("phoneNumber") || String(values.phoneNumber).trim();
     const body = { phoneNumber, productName, qty, amt, language: language.value, email: values.email };
     const isShown = phoneNumber === me("phoneNumber");
-    if (!isShown) setMe("phoneNumber", phoneNumber); // first: whoever loads the page anew meanwhile finds his order
-    const ordered = numbered(await request<Order>("POST", "/orders", { body }));
+    if (!isShown) setMe("phoneNumber", phoneNumber); // first: a reload meanwhile finds the order
+    const ordered = await create<Order>("/orders", body);
     if (isShown) live.put(ordered);
     setQty(1);
   };
@@ -116,13 +111,13 @@ function Latest({ live }: { live: LiveOrders }) {
   );
 }
 
-export const Shop = inShop(() => {
+export default inShop(() => {
   const live = useOrders(me("phoneNumber"));
   const [menu, readMenu] = useMenu();
   return (
     <>
       <h1>{say("shop")}</h1>
-      <div class="shop">
+      <div class="split shop">
         <Shown of={menu} onRetry={readMenu}>
           {all => <Counter menu={all.length > 0 ? all : samples} live={live} />}
         </Shown>

@@ -3,10 +3,10 @@
 import type { ComponentChildren } from "preact";
 import { money } from "../../../web/core/format";
 import { href } from "../../../web/core/router";
-import { Badge, type Tone } from "../../../web/parts/badge";
-import type { Numbered } from "../../../web/parts/numbered";
+import type { Numbered } from "../../../web/core/rows";
+import { Badge, type Tone } from "../../../web/parts/values";
+import { fromTo, nights } from "./days";
 import type { components } from "./schema";
-import { fromTo, nights } from "./shown_days";
 import { say } from "./texts";
 
 export type Booking = components["schemas"]["mypage"] & Numbered;

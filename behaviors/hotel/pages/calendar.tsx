@@ -2,8 +2,8 @@
 // by months. Days that somebody else has booked can be looked at, but not chosen.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { dayInShop } from "../../../web/core/format";
 import { language } from "../../../web/core/preferences";
-import { dayInShop } from "../../../web/core/shop_time";
 import {
   addDays,
   addMonths,
@@ -12,11 +12,13 @@ import {
   dayOfWeek,
   inMonth,
   isTaken,
+  longDay,
+  monthName,
   monthOf,
   type Stay,
+  weekdays,
   weeksOf,
 } from "./days";
-import { longDay, monthName, weekdays } from "./shown_days";
 import { say } from "./texts";
 import "./hotel.css";
 
@@ -130,6 +132,7 @@ export function Calendar(props: Props) {
     setFirst(addMonths(first, by));
     setFocused(inMonth(focused, addMonths(first, by)));
   };
+  const isAtStart = first <= monthOf(dayInShop());
   const move = (event: KeyboardEvent) => {
     const next = moves[event.key]?.(focused);
     if (next === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -138,6 +141,8 @@ export function Calendar(props: Props) {
     setFocused(next);
     show(monthOf(next));
   };
+  // A click focuses a day, too.
+  const follow = ({ target }: FocusEvent) => setFocused(now => (target as HTMLElement).dataset.day ?? now);
   // Before the next key comes.
   useLayoutEffect(() => {
     if (moved.current) place.current?.querySelector<HTMLElement>(`[data-day="${focused}"]`)?.focus();
@@ -147,12 +152,7 @@ export function Calendar(props: Props) {
   return (
     <div class="calendar" ref={place}>
       <div class="turn">
-        <button
-          type="button"
-          aria-label={say("monthBefore")}
-          disabled={first <= monthOf(dayInShop())}
-          onClick={() => turn(-1)}
-        >
+        <button type="button" aria-label={say("monthBefore")} disabled={isAtStart} onClick={() => turn(-1)}>
           ‹
         </button>
         <button type="button" aria-label={say("monthAfter")} onClick={() => turn(1)}>
@@ -160,17 +160,11 @@ export function Calendar(props: Props) {
         </button>
       </div>
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the days in it are buttons; keys go from one to another */}
-      <div class="months" onKeyDown={move} onFocusIn={event => focusOn(event, setFocused)}>
+      <div class="months" onKeyDown={move} onFocusIn={follow}>
         {months.map(month => (
           <Month key={month} month={month} focused={focused} {...props} />
         ))}
       </div>
     </div>
   );
-}
-
-// A click focuses a day, too.
-function focusOn(event: FocusEvent, setFocused: (day: Day) => void): void {
-  const { day } = (event.target as HTMLElement).dataset;
-  if (day) setFocused(day);
 }

@@ -1,5 +1,8 @@
 // Days without a time of day, as the API writes them: "2026-12-21". A stay is for the nights from its first day to its last.
 
+import { calendarFormat } from "../../../web/core/format";
+import { say } from "./texts";
+
 export type Day = string;
 
 export interface Stay {
@@ -77,3 +80,30 @@ export function choose({ startDate, endDate }: Choice, day: Day, taken: readonly
   const met = overlapping(taken, { startDate: day, endDate: addDays(day, 1) });
   return met ? { met } : { startDate: day };
 }
+
+// ---- as the reader's language writes them
+
+const write = (day: Day, how: Intl.DateTimeFormatOptions) => calendarFormat(how).format(new Date(day));
+
+const short = { weekday: "short", day: "numeric", month: "short", year: "numeric" } as const;
+
+export const longDay = (day: Day) => write(day, { dateStyle: "full" });
+export const shortDay = (day: Day) => write(day, short);
+export const monthName = (month: string) => write(`${month}-01`, { month: "long", year: "numeric" });
+
+/** "Mon, 4 – Wed, 6 Jan 2027" */
+export const fromTo = ({ startDate, endDate }: Stay) =>
+  calendarFormat(short).formatRange(new Date(startDate), new Date(endDate));
+
+export function nights(stay: Stay): string {
+  const count = nightsOf(stay);
+  return say(count === 1 ? "oneNight" : "nights", { count });
+}
+
+const A_SUNDAY = "2026-01-04";
+
+export const weekdays = (weekStart: number) =>
+  Array.from({ length: 7 }, (_, i) => addDays(A_SUNDAY, weekStart + i)).map(day => ({
+    short: write(day, { weekday: "narrow" }),
+    long: write(day, { weekday: "long" }),
+  }));

@@ -1,16 +1,14 @@
 // What a host offers, and who has booked it.
 
-import { money } from "../../../web/core/format";
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
-import { useRows } from "../../../web/parts/endless";
+import { create, type Numbered } from "../../../web/core/rows";
+import { Sure } from "../../../web/parts/act";
 import { type Field, Form, type Values } from "../../../web/parts/form";
+import { Cards, useOwnRows, useRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
-import { type Numbered, numbered } from "../../../web/parts/numbered";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
-import { Sure } from "../../../web/parts/sure";
 import { type Booking, BookingCard, underWay } from "./booking_card";
-import { nameOf } from "./room";
+import { nameOf, termsOf } from "./room";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -31,10 +29,7 @@ function Offered({ room, onRemoved }: { room: Room; onRemoved: (room: Room) => v
   return (
     <>
       <h3>{nameOf(room, room.id)}</h3>
-      <p>
-        {room.name && `${say("room", { id: room.id })} · `}
-        {say("priceANight", { price: money(room.price) })}
-      </p>
+      <p>{termsOf(room, room.id)}</p>
       {room.status === "Removed" ? (
         <small>{say("removed")}</small>
       ) : (
@@ -55,7 +50,7 @@ function RoomsOf({ host }: { host: string }) {
   const rooms = useRows<Room>(`/rooms/search/findByHostId?hostId=${host}`);
   const offer = async ({ name, price }: Values) => {
     const body = { hostId: Number(host), price, ...(name && { name }) };
-    rooms.put(numbered(await request<Room>("POST", "/rooms", { body })));
+    rooms.put(await create<Room>("/rooms", body));
   };
   return (
     <section>
@@ -90,7 +85,7 @@ function BookingsOf({ host }: { host: string }) {
   );
 }
 
-export function Host() {
+export default function Host() {
   return (
     <>
       <h1>{say("host")}</h1>

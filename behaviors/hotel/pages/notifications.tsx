@@ -1,11 +1,10 @@
 // What guests and hosts were told, as it is told.
 
 import { useState } from "preact/hooks";
-import { useRows } from "../../../web/parts/endless";
+import type { Numbered } from "../../../web/core/rows";
+import { Cards, useRows } from "../../../web/parts/lists";
 import { me } from "../../../web/parts/me";
-import type { Numbered } from "../../../web/parts/numbered";
-import { Cards } from "../../../web/parts/own_rows";
-import { Time } from "../../../web/parts/time";
+import { Time } from "../../../web/parts/values";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -15,8 +14,7 @@ type Notification = components["schemas"]["notification"] & Numbered;
 function receiver(to: string): string {
   const [role, id = ""] = to.split(" ");
   if (role !== "guest" && role !== "host") return to;
-  const name = say(role === "guest" ? "toGuest" : "toHost", { id });
-  return name.trim();
+  return say(role === "guest" ? "toGuest" : "toHost", { id }).trim();
 }
 
 const Told = ({ to, text, bookId, createTime }: Notification) => (
@@ -29,7 +27,7 @@ const Told = ({ to, text, bookId, createTime }: Notification) => (
   </>
 );
 
-export function Notifications() {
+export default function Notifications() {
   const [only, setOnly] = useState("");
   const all = useRows<Notification>("/notifications", { after: { when: event => event.eventType === "Notified" } });
   const mine = [me("guestId") && `guest ${me("guestId")}`, me("hostId") && `host ${me("hostId")}`].filter(Boolean);

@@ -4,28 +4,13 @@ import type { Page } from "../../../web/pages";
 import { say } from "./texts";
 
 export const pages: readonly Page[] = [
-  {
-    path: "rooms",
-    title: () => say("rooms"),
-    load: async () => (await import("./rooms")).Rooms,
-    roles: ["guest", "manager"],
-  },
-  {
-    path: "stays",
-    title: () => say("myStays"),
-    load: async () => (await import("./stays")).Stays,
-    roles: ["guest", "manager"],
-  },
-  {
-    path: "host",
-    title: () => say("host"),
-    load: async () => (await import("./host")).Host,
-    roles: ["host", "manager"],
-  },
+  { path: "rooms", title: () => say("rooms"), load: () => import("./rooms"), roles: ["guest", "manager"] },
+  { path: "stays", title: () => say("myStays"), load: () => import("./stays"), roles: ["guest", "manager"] },
+  { path: "host", title: () => say("host"), load: () => import("./host"), roles: ["host", "manager"] },
   {
     path: "notifications",
     title: () => say("notifications"),
-    load: async () => (await import("./notifications")).Notifications,
+    load: () => import("./notifications"),
     roles: ["manager"],
   },
 ];

@@ -2,25 +2,53 @@
 
 import { useState } from "preact/hooks";
 import { money } from "../../../web/core/format";
-import { useLoaded } from "../../../web/core/live";
+import { eventsOf, useLoaded } from "../../../web/core/live";
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
+import { hasRole } from "../../../web/core/session";
 import { Act } from "../../../web/parts/act";
 import { Me } from "../../../web/parts/me";
-import { notify } from "../../../web/parts/notices";
-import { eventsOf } from "../../../web/parts/own_rows";
-import { explained } from "../../../web/parts/refusals";
+import { explained, notify } from "../../../web/parts/notices";
 import { Empty, Shown } from "../../../web/parts/shown";
 import { Calendar } from "./calendar";
-import { type Choice, choose, nightsOf, overlapping, type Stay } from "./days";
+import { type Choice, choose, fromTo, nightsOf, overlapping, readStays, type Stay, shortDay } from "./days";
 import type { components } from "./schema";
-import { fromTo, shortDay } from "./shown_days";
-import { useTaken } from "./taken";
 import { say } from "./texts";
+
+type Book = Stay & Numbered & { readonly status: string };
+type RoomCalendar = components["schemas"]["calendar"] & Numbered;
+
+const READ_AT_MOST = 500; // the last ones to leave
+
+/**
+ * When a room is taken. Who may read all bookings sees them; a guest reads the room's calendar, which knows no names. It has only the stays
+ * that were booked while the hotel refuses overlapping ones (hotel.rejectOverlaps). `isKnown` false: the reader may not know.
+ */
+function useTaken(room: number) {
+  const readsBooks = hasRole("manager");
+  const path = readsBooks
+    ? `/books/search/findByRoomId?roomId=${room}&sort=status&sort=endDate,desc&size=${READ_AT_MOST}`
+    : `/calendars/search/findByRoomId?roomId=${room}`;
+  const [loaded, readAgain] = useLoaded<unknown>(path, {
+    after: { stream: eventsOf("calendar"), when: event => event.roomId === room },
+  });
+  const { data, loading } = loaded.value;
+  const stays = readsBooks
+    ? rowsOf<Book>(data ?? {}).filter(({ status }) => status === "Booked")
+    : rowsOf<RoomCalendar>(data ?? {}).flatMap(calendar => readStays(calendar.stays));
+  return { stays, isKnown: loading || data !== undefined, readAgain };
+}
 
 type Room = components["schemas"]["room"];
 
 export const nameOf = (room: Room, id: number): string => room.name || say("room", { id });
+
+/** Its price, and its number where its name does not tell it. */
+export function termsOf({ name, price }: Room, id: number): string {
+  const aNight = say("priceANight", { price: money(price) });
+  return name ? `${say("room", { id })} · ${aNight}` : aNight;
+}
 
 /** What to do next, or why the last choice was none. */
 function adviceOn({ startDate, endDate, met }: Choice): string {
@@ -93,6 +121,10 @@ function Offer({ id, room }: { id: number; room: Room }) {
   const { startDate, endDate } = chosen;
   const met = startDate && endDate ? overlapping(taken.stays, { startDate, endDate }) : undefined;
   const choice = met ? { met } : chosen;
+  const onBooked = () => {
+    setChosen({});
+    taken.readAgain();
+  };
   return (
     <div class="offer">
       <section class="card">
@@ -102,15 +134,7 @@ function Offer({ id, room }: { id: number; room: Room }) {
         </p>
         {!taken.isKnown && <small>{say("takenUnknown")}</small>}
       </section>
-      <Booking
-        id={id}
-        room={room}
-        choice={choice}
-        onBooked={() => {
-          setChosen({});
-          taken.readAgain();
-        }}
-      />
+      <Booking id={id} room={room} choice={choice} onBooked={onBooked} />
     </div>
   );
 }
@@ -127,10 +151,7 @@ export function OneRoom({ id }: { id: number }) {
             <a href={href("rooms")}>{say("allRooms")}</a>
           </p>
           <h1>{nameOf(room, id)}</h1>
-          <p class="muted">
-            {room.name && `${say("room", { id })} · `}
-            {say("priceANight", { price: money(room.price) })}
-          </p>
+          <p class="muted">{termsOf(room, id)}</p>
           {room.status === "Removed" ? <Empty>{say("removed")}</Empty> : <Offer id={id} room={room} />}
         </>
       )}

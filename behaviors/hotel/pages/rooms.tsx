@@ -1,16 +1,34 @@
 // The rooms on offer, and one of them with its calendar.
 
-import { money } from "../../../web/core/format";
+import { anyEventOf } from "../../../web/core/live";
 import { href, place, setQuery } from "../../../web/core/router";
+import type { Numbered } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
 import type { PageProps } from "../../../web/pages";
-import { useRows } from "../../../web/parts/endless";
-import type { Numbered } from "../../../web/parts/numbered";
-import { Cards, eventsOf } from "../../../web/parts/own_rows";
-import { Picture } from "./picture";
-import { nameOf, OneRoom } from "./room";
+import { Cards, useRows } from "../../../web/parts/lists";
+import { nameOf, OneRoom, termsOf } from "./room";
 import type { components } from "./schema";
 import { say } from "./texts";
+
+const skies = ["#9cc4d8", "#e3b07e", "#7f8fb5", "#a9c59a"];
+
+/** A room, drawn: its window looks out on one of a few skies. It says nothing that does not stand beside it in words. */
+function Picture({ id }: { id: number }) {
+  const sky = skies[id % skies.length];
+  return (
+    <svg class="room-picture" viewBox="0 0 120 60" preserveAspectRatio="xMidYMax slice" aria-hidden="true">
+      <rect width="120" height="60" fill="var(--border)" opacity="0.5" />
+      <rect x="12" y="8" width="30" height="26" rx="1.5" fill={sky} stroke="#fffdfa" stroke-width="2.5" />
+      <path d="M27 8v26M12 21h30" stroke="#fffdfa" stroke-width="1.5" />
+      <path d="M58 60V28a3 3 0 0 1 3-3h46a3 3 0 0 1 3 3v32z" fill="#5b3420" />
+      <rect x="60" y="41" width="48" height="19" fill="#fffdfa" />
+      <rect x="64" y="34" width="18" height="10" rx="3" fill="#f1e3d3" />
+      <rect x="86" y="34" width="18" height="10" rx="3" fill="#f1e3d3" />
+      <rect x="58" y="50" width="52" height="10" fill="#b98258" />
+      <path d="M0 59h120" stroke="#5b3420" stroke-width="2" />
+    </svg>
+  );
+}
 
 type Room = components["schemas"]["room"] & Numbered;
 
@@ -18,10 +36,7 @@ const Offered = (room: Room) => (
   <a class="offered" href={href(`rooms/${room.id}`)}>
     <Picture id={room.id} />
     <strong>{nameOf(room, room.id)}</strong>
-    <span>
-      {room.name && `${say("room", { id: room.id })} · `}
-      {say("priceANight", { price: money(room.price) })}
-    </span>
+    <span>{termsOf(room, room.id)}</span>
   </a>
 );
 
@@ -42,26 +57,22 @@ function UpTo({ price }: { price: string }) {
 function AllRooms() {
   const upTo = place.value.query.get("upTo") ?? "";
   const path = /^\d+$/.test(upTo) ? `/rooms/search/findByPriceLessThanEqual?price=${upTo}` : "/rooms";
-  const rooms = useRows<Room>(path, { after: { stream: eventsOf("room"), when: event => event.context === "room" } });
+  const rooms = useRows<Room>(path, { after: anyEventOf("room") });
   const offered = { ...rooms, rows: rooms.rows.filter(({ status }) => status !== "Removed") };
-  const empty = upTo ? (
-    say("noneSoCheap")
-  ) : (
-    <>
-      {say("noRooms")} {hasRole("host", "manager") && <a href={href("host")}>{say("offerOne")}</a>}
-    </>
-  );
+  const next = !upTo && hasRole("host", "manager") && <a href={href("host")}>{say("offerOne")}</a>;
   return (
     <>
       <h1>{say("rooms")}</h1>
       <p>
         <UpTo price={upTo} />
       </p>
-      <Cards of={offered} empty={empty}>
+      <Cards of={offered} empty={say(upTo ? "noneSoCheap" : "noRooms")} next={next}>
         {Offered}
       </Cards>
     </>
   );
 }
 
-export const Rooms = ({ rest }: PageProps) => (rest ? <OneRoom id={Number(rest)} /> : <AllRooms />);
+export default function Rooms({ rest }: PageProps) {
+  return rest ? <OneRoom id={Number(rest)} /> : <AllRooms />;
+}

@@ -2,9 +2,9 @@
 
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
+import { Sure } from "../../../web/parts/act";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
-import { Sure } from "../../../web/parts/sure";
 import { type Booking, BookingCard, isCanceled, underWay } from "./booking_card";
 import { say } from "./texts";
 
@@ -13,26 +13,16 @@ function StaysOf({ guest }: { guest: string }) {
     when: event => event.guestId === Number(guest),
     underWay,
   });
-  const cancel = async (booking: Booking) => {
+  const cancel = (booking: Booking) => async () => {
     await request("DELETE", `/books/${booking.id}`);
     stays.put({ ...booking, bookStatus: "BookCanceled" });
   };
-  const empty = (
-    <>
-      {say("noStays")} <a href={href("rooms")}>{say("toRooms")}</a>
-    </>
-  );
   return (
-    <Cards of={stays} empty={empty}>
+    <Cards of={stays} empty={say("noStays")} next={<a href={href("rooms")}>{say("toRooms")}</a>}>
       {booking => (
         <BookingCard booking={booking}>
           {!isCanceled(booking) && (
-            <Sure
-              keep={say("keep")}
-              question={say("cancelQuestion")}
-              onAct={() => cancel(booking)}
-              done={say("nowCanceled")}
-            >
+            <Sure keep={say("keep")} question={say("cancelQuestion")} onAct={cancel(booking)} done={say("nowCanceled")}>
               {say("cancel")}
             </Sure>
           )}
@@ -42,7 +32,7 @@ function StaysOf({ guest }: { guest: string }) {
   );
 }
 
-export function Stays() {
+export default function Stays() {
   return (
     <>
       <h1>{say("myStays")}</h1>

@@ -4,41 +4,30 @@ import { day, exactTime, money, parseTime } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";
 import { href } from "../../../web/core/router";
 import type { PageProps } from "../../../web/pages";
-import { useOwnRow } from "../../../web/parts/own_rows";
+import { useOwnRow } from "../../../web/parts/lists";
 import { Empty, Shown } from "../../../web/parts/shown";
+import { type Fact, Facts } from "../../../web/parts/values";
 import { Way } from "../../../web/parts/way";
-import "./preorder.css";
 import { isCancelled, type Reservation, stepsOf, underWay } from "./reservation";
 import type { components } from "./schema";
 import { say } from "./texts";
+import "./preorder.css";
 
 type Payment = components["schemas"]["payment"];
 
-function Details({ id, reservation }: { id: number; reservation: Reservation }) {
+function Paid({ id, reservation }: { id: number; reservation: Reservation }) {
   const { productName, price, userAddress } = reservation;
   const [payment] = useLoaded<Payment>(isCancelled(reservation) ? undefined : `/payments/${id}`);
   const paid = payment.value.data;
-  const rows = [
+  const facts: readonly Fact[] = [
     [say("number"), String(id)],
     [say("phone"), productName],
     [say("price"), price === null ? null : money(price)],
     [say("address"), userAddress],
     [say("card"), paid?.cardNo],
     [say("paidAt"), paid && exactTime(parseTime(paid.createdAt))],
-  ] as const;
-  return (
-    <dl>
-      {rows.map(
-        ([name, value]) =>
-          value && (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>{value}</dd>
-            </div>
-          ),
-      )}
-    </dl>
-  );
+  ];
+  return <Facts of={facts} />;
 }
 
 function Expected({ reservation }: { reservation: Reservation }) {
@@ -68,7 +57,7 @@ function OneReceipt({ id }: { id: number }) {
         <section class="card receipt">
           <Expected reservation={reservation} />
           <Way steps={stepsOf(reservation)} />
-          <Details id={id} reservation={reservation} />
+          <Paid id={id} reservation={reservation} />
           <a href={href("reservations")}>{say("myReservations")}</a>
         </section>
       )}
@@ -76,7 +65,7 @@ function OneReceipt({ id }: { id: number }) {
   );
 }
 
-export function Receipt({ rest }: PageProps) {
+export default function Receipt({ rest }: PageProps) {
   return (
     <>
       <h1>{say("receipt")}</h1>

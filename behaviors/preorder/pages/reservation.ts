@@ -1,8 +1,8 @@
 // A reservation as its user sees it, with its payment and its receipt. A failed or cancelled one stays in the view.
 
 import type { NodeEvent } from "../../../web/core/events";
-import type { Numbered } from "../../../web/parts/numbered";
-import { type Step, stepsTo } from "../../../web/parts/way";
+import type { Numbered } from "../../../web/core/rows";
+import { type Step, stepsCanceled, stepsTo } from "../../../web/parts/way";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -23,11 +23,7 @@ export function underWay(reservation: Reservation): string | undefined {
 export const isOf = (user: string) => (event: NodeEvent) => event.userId === Number(user);
 
 export function stepsOf(reservation: Reservation): readonly Step[] {
-  if (isCancelled(reservation))
-    return [
-      { label: say("stepReserved"), state: "done" },
-      { label: say("stepCancelled"), state: "off" },
-    ];
+  if (isCancelled(reservation)) return stepsCanceled(say("stepReserved"), say("stepCancelled"));
   const labels = [say("stepReserved"), say("stepPaid"), say("stepReceipt"), say("stepDelivered")];
   return stepsTo(labels, reservation.receiptStatus === null ? 1 : 2);
 }

@@ -3,9 +3,9 @@
 import { day, money, parseTime } from "../../../web/core/format";
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
+import { Sure } from "../../../web/parts/act";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
-import { Sure } from "../../../web/parts/sure";
 import { Way } from "../../../web/parts/way";
 import { isCancelled, isOf, type Reservation, stepsOf, underWay } from "./reservation";
 import { say } from "./texts";
@@ -42,19 +42,14 @@ function ReservationsOf({ user }: { user: string }) {
     await request("DELETE", `/preReservations/${reservation.id}`);
     all.put({ ...reservation, reservationStatus: "reservation_cancelled" });
   };
-  const empty = (
-    <>
-      {say("noReservations")} <a href={href("reserve")}>{say("toPhones")}</a>
-    </>
-  );
   return (
-    <Cards of={all} empty={empty}>
+    <Cards of={all} empty={say("noReservations")} next={<a href={href("reserve")}>{say("toPhones")}</a>}>
       {reservation => <ReservationCard reservation={reservation} onCancel={() => cancel(reservation)} />}
     </Cards>
   );
 }
 
-export function Reservations() {
+export default function Reservations() {
   return (
     <>
       <h1>{say("myReservations")}</h1>

@@ -1,28 +1,103 @@
 // Choosing a phone, and reserving it. There is a reservation only together with its payment.
 
-import { useRef } from "preact/hooks";
+import type { RefObject } from "preact";
+import { useId, useRef } from "preact/hooks";
 import { money } from "../../../web/core/format";
 import { request } from "../../../web/core/node";
 import { go, href } from "../../../web/core/router";
+import { numbered } from "../../../web/core/rows";
 import type { PageProps } from "../../../web/pages";
-import { type Field, Form, type Values } from "../../../web/parts/form";
+import { Form, type Values } from "../../../web/parts/form";
 import { Me } from "../../../web/parts/me";
-import { numbered } from "../../../web/parts/numbered";
-import { CardInput } from "./card_input";
-import { type Phone, Picture, phones } from "./phones";
-import "./preorder.css";
-import type { components } from "./schema";
 import { say } from "./texts";
+import "./preorder.css";
 
-type Reservation = components["schemas"]["preReservation"];
+// A card number, whole, is nowhere but in the request that pays.
+const DIGITS_MIN = 12;
+const DIGITS_MAX = 19;
+const SHOWN = 4; // at either end
 
-const address = (): Field => ({
-  name: "userAddress",
-  label: say("address"),
-  kind: "text",
-  required: true,
-  maxLength: 255,
-});
+export const digitsOf = (typed: string): string => typed.replace(/[\s-]/g, "");
+
+export const isCardNumber = (digits: string): boolean =>
+  /^\d+$/.test(digits) && digits.length >= DIGITS_MIN && digits.length <= DIGITS_MAX;
+
+/** As the node keeps it: "1234-****-****-1234". */
+export const masked = (digits: string): string => `${digits.slice(0, SHOWN)}-****-****-${digits.slice(-SHOWN)}`;
+
+/** Once the reader goes on, only the ends of the number are seen; to correct it, it is typed again. */
+function CardInput({ digits }: { digits: RefObject<string> }) {
+  const id = useId();
+  const type = (event: Event) => {
+    const input = event.currentTarget as HTMLInputElement;
+    digits.current = digitsOf(input.value);
+    input.setCustomValidity(isCardNumber(digits.current) ? "" : say("notACard"));
+  };
+  const leave = (event: Event) => {
+    if (isCardNumber(digits.current)) (event.currentTarget as HTMLInputElement).value = masked(digits.current);
+  };
+  const comeBack = (event: Event) => {
+    const input = event.currentTarget as HTMLInputElement;
+    if (input.value.includes("*")) {
+      input.value = "";
+      digits.current = "";
+    }
+  };
+  return (
+    <div class="field">
+      <label for={id}>{say("card")}</label>
+      <input
+        id={id}
+        type="text"
+        inputMode="numeric"
+        autocomplete="off"
+        required
+        maxLength={32}
+        aria-describedby={`${id}-about`}
+        onInput={type}
+        onBlur={leave}
+        onFocus={comeBack}
+      />
+      <small id={`${id}-about`}>{say("cardHint")}</small>
+    </div>
+  );
+}
+
+interface Phone {
+  /** As the API has it: `productId`. */
+  readonly id: number;
+  readonly name: string;
+  readonly storage: string;
+  readonly price: number;
+  readonly colour: string;
+}
+
+/** The API takes any product at any price: this is the shop's own list. */
+const phones: readonly Phone[] = [
+  { id: 1, name: "Crema One", storage: "128 GB", price: 790_000, colour: "#8a6a50" },
+  { id: 2, name: "Crema One Plus", storage: "256 GB", price: 1_090_000, colour: "#5b3420" },
+  { id: 3, name: "Crema Fold", storage: "512 GB", price: 1_890_000, colour: "#40505c" },
+];
+
+/** A phone, drawn. It says nothing that does not stand beside it in words. */
+function Picture({ colour }: { colour: string }) {
+  return (
+    <svg class="phone" viewBox="0 0 60 90" aria-hidden="true">
+      <rect x="8" y="3" width="44" height="84" rx="8" fill={colour} stroke="currentColor" stroke-width="2" />
+      <rect x="12" y="8" width="36" height="74" rx="4" fill="#fffdfa" opacity="0.92" />
+      <circle cx="30" cy="14" r="2" fill={colour} />
+      <path d="M20 70h20" stroke={colour} stroke-width="3" stroke-linecap="round" />
+    </svg>
+  );
+}
+
+const Terms = ({ storage, price }: Phone) => (
+  <p>
+    {storage}
+    <br />
+    <strong>{money(price)}</strong>
+  </p>
+);
 
 const Shelf = () => (
   <>
@@ -34,11 +109,7 @@ const Shelf = () => (
           <Picture colour={phone.colour} />
           <div>
             <h2>{phone.name}</h2>
-            <p>
-              {phone.storage}
-              <br />
-              <strong>{money(phone.price)}</strong>
-            </p>
+            <Terms {...phone} />
             <a
               class="button main"
               href={href(`reserve/${phone.id}`)}
@@ -55,14 +126,15 @@ const Shelf = () => (
 
 function Paying({ phone, user }: { phone: Phone; user: string }) {
   const digits = useRef("");
+  const address = { name: "userAddress", label: say("address"), kind: "text", required: true, maxLength: 255 } as const;
   const reserve = async (values: Values) => {
     const product = { productId: phone.id, productName: phone.name, price: phone.price };
     const body = { ...values, ...product, userId: Number(user), cardNo: digits.current };
-    const { id } = numbered(await request<Reservation>("POST", "/preReservations", { body, isSecret: true }));
+    const { id } = numbered(await request<object>("POST", "/preReservations", { body, isSecret: true }));
     go(`receipt/${id}`);
   };
   return (
-    <Form fields={[address()]} send={say("pay", { price: money(phone.price) })} onSend={reserve}>
+    <Form fields={[address]} send={say("pay", { price: money(phone.price) })} onSend={reserve}>
       <CardInput digits={digits} />
     </Form>
   );
@@ -78,11 +150,7 @@ function Order({ phone }: { phone: Phone }) {
       <section class="card shelf order-phone">
         <Picture colour={phone.colour} />
         <div>
-          <p>
-            {phone.storage}
-            <br />
-            <strong>{money(phone.price)}</strong>
-          </p>
+          <Terms {...phone} />
           <Me field="userId" label={say("user")} kind="number" hint={say("userHint")}>
             {user => <Paying phone={phone} user={user} />}
           </Me>
@@ -92,7 +160,7 @@ function Order({ phone }: { phone: Phone }) {
   );
 }
 
-export function Reserve({ rest }: PageProps) {
+export default function Reserve({ rest }: PageProps) {
   const phone = phones.find(({ id }) => String(id) === rest);
   return phone ? <Order phone={phone} /> : <Shelf />;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { digitsOf, isCardNumber, masked } from "../pages/card_number";
+import { digitsOf, isCardNumber, masked } from "../pages/reserve";
 
 test("a card number has 12 to 19 digits, with or without dashes and blanks", () => {
   assert.equal(digitsOf("1234-5678 9012-3456"), "1234567890123456");

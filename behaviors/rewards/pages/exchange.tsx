@@ -1,11 +1,11 @@
 // One reward becomes one gift. The node does both or neither, so whoever is refused still has the reward, and is told why.
 
 import { useState } from "preact/hooks";
-import { Problem, request } from "../../../web/core/node";
+import { asProblem, request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
 import type { PageProps } from "../../../web/pages";
 import { Act } from "../../../web/parts/act";
-import { useOwnRow } from "../../../web/parts/own_rows";
+import { useOwnRow } from "../../../web/parts/lists";
 import { Empty, Shown } from "../../../web/parts/shown";
 import { Gift } from "./gift";
 import type { components } from "./schema";
@@ -21,9 +21,6 @@ const reasons = {
   conflict: "gotAlready",
 } as const;
 type Reason = keyof typeof reasons;
-
-const reasonOf = (why: unknown): Reason | undefined =>
-  why instanceof Problem && why.kind !== undefined && why.kind in reasons ? (why.kind as Reason) : undefined;
 
 const ToWallet = () => <a href={href("wallet")}>{say("toWallet")}</a>;
 
@@ -43,9 +40,9 @@ function Offer({ id, onExchanged }: { id: string; onExchanged: () => void }) {
       await request("PATCH", `/wallets/${id}`, { body: { status: "Exchanged" } });
       onExchanged();
     } catch (why) {
-      const reason = reasonOf(why);
-      if (!reason) throw why; // nobody knows whether it was done
-      setRefused(reason);
+      const { kind = "" } = asProblem(why);
+      if (!(kind in reasons)) throw why; // nobody knows whether it was done
+      setRefused(kind as Reason);
     }
   };
   return (
@@ -87,7 +84,7 @@ function OneReward({ id }: { id: string }) {
   );
 }
 
-export function Exchange({ rest }: PageProps) {
+export default function Exchange({ rest }: PageProps) {
   return (
     <>
       <h1>{rest ? say("reward", { id: rest }) : say("exchange")}</h1>

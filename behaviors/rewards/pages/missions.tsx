@@ -1,11 +1,10 @@
 // What a customer has achieved, and the button for one more. It works also while no reward can be given.
 
-import { request } from "../../../web/core/node";
+import { create, type Numbered } from "../../../web/core/rows";
 import { Act } from "../../../web/parts/act";
-import { Badge } from "../../../web/parts/badge";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
 import { notify } from "../../../web/parts/notices";
-import { type Numbered, numbered } from "../../../web/parts/numbered";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
+import { Badge } from "../../../web/parts/values";
 import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
 import { say } from "./texts";
@@ -14,7 +13,7 @@ type Mission = components["schemas"]["mission"] & Numbered;
 
 async function achieve(customer: string): Promise<Mission> {
   const body = { customerId: Number(customer), status: "Achieved" };
-  const mission = numbered(await request<Mission>("POST", "/missions", { body }));
+  const mission = await create<Mission>("/missions", body);
   notify(say("achieved", { id: mission.id }));
   return mission;
 }
@@ -22,11 +21,7 @@ async function achieve(customer: string): Promise<Mission> {
 const Achieved = ({ id, rewardId }: Mission) => (
   <>
     <h2>{say("mission", { id })}</h2>
-    {rewardId === null ? (
-      <Badge tone="busy">{say("rewardFollows")}</Badge>
-    ) : (
-      <Badge tone="good">{say("rewarded")}</Badge>
-    )}
+    <Badge tone={rewardId === null ? "busy" : "good"}>{say(rewardId === null ? "rewardFollows" : "rewarded")}</Badge>
   </>
 );
 
@@ -49,7 +44,7 @@ function MissionsOf({ customer }: { customer: string }) {
   );
 }
 
-export function Missions() {
+export default function Missions() {
   return (
     <>
       <h1>{say("missions")}</h1>

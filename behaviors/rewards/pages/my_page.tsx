@@ -1,8 +1,8 @@
 // All that came of a customer's missions, step by step.
 
 import { href } from "../../../web/core/router";
-import type { Numbered } from "../../../web/parts/numbered";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
+import type { Numbered } from "../../../web/core/rows";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
 import { stepsTo, Way } from "../../../web/parts/way";
 import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
@@ -32,19 +32,14 @@ function RowsOf({ customer }: { customer: string }) {
     when: isOf(customer),
     underWay: row => (reached(row) < IN_WALLET ? `/missions/${row.id}` : undefined),
   });
-  const empty = (
-    <>
-      {say("noMissions")} <a href={href("missions")}>{say("toMissions")}</a>
-    </>
-  );
   return (
-    <Cards of={rows} empty={empty}>
+    <Cards of={rows} empty={say("noMissions")} next={<a href={href("missions")}>{say("toMissions")}</a>}>
       {Progress}
     </Cards>
   );
 }
 
-export function MyPage() {
+export default function MyPage() {
   return (
     <>
       <h1>{say("myPage")}</h1>

@@ -6,14 +6,8 @@ import { say } from "./texts";
 const roles = ["customer", "manager"];
 
 export const pages: readonly Page[] = [
-  { path: "missions", title: () => say("missions"), load: async () => (await import("./missions")).Missions, roles },
-  { path: "wallet", title: () => say("wallet"), load: async () => (await import("./wallet")).Wallet, roles },
-  {
-    path: "exchange",
-    title: () => say("exchange"),
-    load: async () => (await import("./exchange")).Exchange,
-    roles,
-    unlisted: true,
-  },
-  { path: "my-page", title: () => say("myPage"), load: async () => (await import("./my_page")).MyPage, roles },
+  { path: "missions", title: () => say("missions"), load: () => import("./missions"), roles },
+  { path: "wallet", title: () => say("wallet"), load: () => import("./wallet"), roles },
+  { path: "exchange", title: () => say("exchange"), load: () => import("./exchange"), roles, unlisted: true },
+  { path: "my-page", title: () => say("myPage"), load: () => import("./my_page"), roles },
 ];

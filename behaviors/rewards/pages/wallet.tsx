@@ -1,9 +1,9 @@
 // The rewards of a customer, and what became of them.
 
 import { href } from "../../../web/core/router";
-import { Badge } from "../../../web/parts/badge";
-import type { Numbered } from "../../../web/parts/numbered";
-import { Cards, useOwnRows } from "../../../web/parts/own_rows";
+import type { Numbered } from "../../../web/core/rows";
+import { Cards, useOwnRows } from "../../../web/parts/lists";
+import { Badge } from "../../../web/parts/values";
 import { Customer, isOf } from "./customer";
 import { Gift } from "./gift";
 import type { components } from "./schema";
@@ -33,19 +33,14 @@ function WalletOf({ customer }: { customer: string }) {
     when: isOf(customer),
     underWay: () => undefined,
   });
-  const empty = (
-    <>
-      {say("noRewards")} <a href={href("missions")}>{say("toMissions")}</a>
-    </>
-  );
   return (
-    <Cards of={entries} empty={empty}>
+    <Cards of={entries} empty={say("noRewards")} next={<a href={href("missions")}>{say("toMissions")}</a>}>
       {Reward}
     </Cards>
   );
 }
 
-export function Wallet() {
+export default function Wallet() {
   return (
     <>
       <h1>{say("wallet")}</h1>

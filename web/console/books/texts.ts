@@ -1,6 +1,5 @@
 import { language } from "../../core/preferences";
 import { texts } from "../../core/texts";
-import type { Book } from "../answers";
 
 export const say = texts({
   about: [
@@ -73,7 +72,5 @@ const korean: Readonly<Record<string, string>> = {
   wallets: "지갑",
 };
 
-const translated = (text: string) => (language.value === "ko" ? (korean[text] ?? text) : text);
-
-export const sentenceOf = (book: Book) => translated(book.says);
-export const sideName = translated;
+/** The sentence of a book, or the name of one of its sides. */
+export const translated = (text: string) => (language.value === "ko" ? (korean[text] ?? text) : text);

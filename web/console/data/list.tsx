@@ -1,20 +1,102 @@
 // A list of any length that scrolls: only the rows in view are drawn, and read from the node.
 
+import { signal } from "@preact/signals";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Collection, FieldType } from "../../core/declaration";
 import { number } from "../../core/format";
 import { throttled, useEvents } from "../../core/live";
-import { read } from "../../core/node";
+import { asProblem, type Problem, read, withQuery } from "../../core/node";
 import { href, place, setQuery } from "../../core/router";
+import { type AnyRow, type Paged, rowsOf } from "../../core/rows";
 import { Failure, Loading } from "../../parts/shown";
-import { type Row, RowPages } from "./row_pages";
+import { Value } from "./fields";
 import { say } from "./texts";
-import { Value } from "./value";
+
+type ReadPage = (page: number, size: number, signal: AbortSignal) => Promise<unknown>;
+
+export const PAGE = 100;
+const PAGES_KEPT = 12;
+
+/** The rows as far as they are in view: a page is read when the reader scrolls to it, and forgotten far away from it. */
+export class RowPages {
+  /** Undefined: not known yet. */
+  readonly total = signal<number | undefined>(undefined);
+  readonly problem = signal<Problem | undefined>(undefined);
+  /** Grows with each page that came. */
+  readonly turn = signal(0);
+  private readonly pages = new Map<number, readonly AnyRow[]>();
+  private readonly reading = new Map<number, AbortController>();
+  private readonly outdated = new Set<number>(); // changed while they were read
+  private wanted: readonly number[] = [];
+
+  constructor(private readonly read: ReadPage) {}
+
+  at(index: number): AnyRow | undefined {
+    return this.pages.get(Math.floor(index / PAGE))?.[index % PAGE];
+  }
+
+  /** These rows are in view. */
+  show(first: number, last: number): void {
+    this.wanted = [...new Set([Math.floor(first / PAGE), Math.floor(last / PAGE)])];
+    for (const [page, end] of this.reading) if (!this.wanted.includes(page)) end.abort();
+    for (const page of this.wanted) if (!this.pages.has(page) && !this.reading.has(page)) void this.load(page);
+  }
+
+  /** Reads what is in view again. The rest is old: it is forgotten, and read when somebody scrolls there. */
+  refresh(): void {
+    for (const page of [...this.pages.keys()]) if (!this.wanted.includes(page)) this.pages.delete(page);
+    for (const page of this.wanted) void this.load(page);
+  }
+
+  /** Nobody looks any more. */
+  end(): void {
+    for (const end of this.reading.values()) end.abort();
+    this.wanted = [];
+  }
+
+  private async load(page: number): Promise<void> {
+    if (this.reading.has(page)) {
+      this.outdated.add(page);
+      return;
+    }
+    const end = new AbortController();
+    this.reading.set(page, end);
+    try {
+      this.take(page, await this.read(page, PAGE, end.signal));
+      this.problem.value = undefined;
+    } catch (why) {
+      if (!end.signal.aborted) this.fail(page, why);
+    } finally {
+      this.reading.delete(page);
+      const isOld = this.outdated.delete(page) || end.signal.aborted;
+      if (isOld && this.wanted.includes(page)) void this.load(page);
+    }
+  }
+
+  private fail(page: number, why: unknown): void {
+    const problem = asProblem(why);
+    this.problem.value = problem;
+    if (problem.isOfTheWay)
+      setTimeout(() => this.wanted.includes(page) && void this.load(page), problem.retryAfterMs ?? 1000);
+  }
+
+  private take(page: number, answer: unknown): void {
+    const rows = rowsOf<AnyRow>(answer);
+    this.pages.delete(page); // the newest stands last
+    this.pages.set(page, rows);
+    for (const other of [...this.pages.keys()].slice(0, -PAGES_KEPT)) this.pages.delete(other);
+    // A plain array does not say how many there are: one more page, until there is none.
+    const known = page * PAGE + rows.length;
+    const guessed = rows.length === PAGE ? Math.max(this.total.peek() ?? 0, known + PAGE) : known;
+    this.total.value = (answer as Partial<Paged>).page?.totalElements ?? guessed;
+    this.turn.value++;
+  }
+}
 
 const ROW_PX = 36; // as data.css has it
 const AHEAD = 8; // rows that are drawn beyond what is seen
 const LISTED_MOST = 400_000; // browsers draw no higher element
-const SCROLL_RESTS_MS = 60; // whoever scrolls past a page does not need it
+const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
 const REFRESH_MS = 1000;
 const NEWEST_FIRST = "id,desc";
 
@@ -41,7 +123,7 @@ function SortBy({ name, label, isNumber = false }: { name: string; label: string
   );
 }
 
-function RowLine({ row, index, collection }: { row: Row | undefined; index: number; collection: Collection }) {
+function RowLine({ row, index, collection }: { row: AnyRow | undefined; index: number; collection: Collection }) {
   return (
     <tr aria-rowindex={index + 2}>
       <th scope="row">{row ? <a href={href(`console/data/${collection.name}/${row.id}`)}>{row.id}</a> : "…"}</th>
@@ -54,11 +136,6 @@ function RowLine({ row, index, collection }: { row: Row | undefined; index: numb
   );
 }
 
-interface View {
-  readonly first: number;
-  readonly last: number;
-}
-
 interface Props {
   readonly collection: Collection;
   /** A collection or a finder with its arguments: "/orders", "/orders/search/findByPhoneNumber?phoneNumber=010…". */
@@ -68,13 +145,13 @@ interface Props {
 
 export function RowList({ collection, path, empty }: Props) {
   const sort = place.value.query.get("sort") ?? NEWEST_FIRST;
-  const listed = `${path}${path.includes("?") ? "&" : "?"}sort=${sort}`;
+  const listed = withQuery(path, `sort=${sort}`);
   const pages = useMemo(
     () => new RowPages((page, size, signal) => read(`${listed}&page=${page}&size=${size}`, signal)),
     [listed],
   );
   const box = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState<View>({ first: 0, last: 40 });
+  const [view, setView] = useState({ first: 0, last: 40 });
   const [fresh, setFresh] = useState(0);
 
   useEffect(() => {
@@ -93,7 +170,7 @@ export function RowList({ collection, path, empty }: Props) {
   const catchUp = useRef<() => void>(() => undefined);
   catchUp.current = () => {
     if (view.first === 0) return pages.refresh();
-    read<{ page?: { totalElements: number } }>(`${listed}&size=1`).then(
+    read<Partial<Paged>>(`${listed}&size=1`).then(
       ({ page }) => page && setFresh(Math.max(0, page.totalElements - (pages.total.peek() ?? 0))),
       () => undefined,
     );

@@ -2,20 +2,79 @@
 
 import { useState } from "preact/hooks";
 import type { Collection, Command } from "../../core/declaration";
-import { useLoaded } from "../../core/live";
+import type { NodeEvent } from "../../core/events";
+import { useEvents, useLoaded, usePastEvents } from "../../core/live";
 import { request } from "../../core/node";
 import { go, href } from "../../core/router";
+import { create } from "../../core/rows";
 import { hasRole } from "../../core/session";
-import { Act } from "../../parts/act";
-import { EditForm } from "../../parts/edit_form";
-import { Form, type Values } from "../../parts/form";
-import { numbered } from "../../parts/numbered";
-import { Shown } from "../../parts/shown";
-import { Sure } from "../../parts/sure";
-import { bodyOfChange, bodyOfNew, inputOf } from "./fields";
-import { History } from "./history";
+import { Act, Sure } from "../../parts/act";
+import { EditForm, Form, type Values } from "../../parts/form";
+import { Failure, Loading, Shown } from "../../parts/shown";
+import { Time } from "../../parts/values";
+import { bodyOfChange, bodyOfNew, inputOf, Value } from "./fields";
 import { say } from "./texts";
-import { Value } from "./value";
+
+const SHOWN = 200;
+const ofTheEvent = new Set(["eventType", "timestamp", "offset", "traceId", "context", "id"]);
+
+interface Change {
+  readonly name: string;
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+/** What an event says that the one before it did not. */
+export function changesOf(event: NodeEvent, before: NodeEvent | undefined): readonly Change[] {
+  return Object.keys(event)
+    .filter(name => !ofTheEvent.has(name) && event[name] !== before?.[name])
+    .filter(name => before !== undefined || (event[name] !== null && event[name] !== ""))
+    .map(name => ({ name, before: before?.[name], after: event[name] }));
+}
+
+const shown = (value: unknown) => (value === null || value === undefined ? "–" : String(value));
+
+/** The events of a row, each with what it changed. */
+function History({ path, turn }: { path: string; turn: number }) {
+  const [seen, setSeen] = useState(0);
+  const { data, problem, loading } = usePastEvents(`${path}/events`, SHOWN, turn + seen);
+  const last = data?.at(-1);
+  useEvents("/events", ({ events, skipped }) => {
+    const isOurs = ({ context, id }: NodeEvent) => context === last?.context && id === last.id;
+    if (last && (skipped > 0 || events.some(isOurs))) setSeen(seen + 1);
+  });
+  if (loading) return <Loading />;
+  if (!data) return problem && problem.status !== 404 ? <Failure problem={problem} /> : null;
+  return (
+    <section class="card">
+      <h2>{say("history")}</h2>
+      <ol class="history">
+        {data.map((event, i) => (
+          <li key={event.offset}>
+            <a href={href(`console/events/${event.offset}`)}>{event.eventType}</a>{" "}
+            <small>
+              <Time at={event.timestamp} />
+            </small>
+            <p>
+              {changesOf(event, data[i - 1]).map(({ name, before, after }) => (
+                <span key={name}>
+                  {name} {before !== undefined && <del>{shown(before)}</del>} <ins>{shown(after)}</ins>
+                </span>
+              ))}
+            </p>
+          </li>
+        ))}
+      </ol>
+      {data.length === SHOWN && (
+        <p class="empty">
+          <a href={href(`console/events?context=${last?.context}&id=${last?.id}`)}>
+            {say("historyMore", { count: SHOWN })}
+          </a>
+        </p>
+      )}
+    </section>
+  );
+}
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -38,7 +97,7 @@ function CommandOf({ command, path, row, onDone }: CommandProps) {
     );
   return (
     <details>
-      <summary>{name}</summary>
+      <summary class="link">{name}</summary>
       <EditForm
         path={path}
         row={row}
@@ -57,33 +116,24 @@ function Commands({ collection, path, row, onDone }: { collection: Collection } 
   const commands = collection.commands.filter(
     ({ method, status }) => method !== "POST" && (status === undefined || status !== row.status),
   );
-  const [buttons, forms] = [
-    commands.filter(({ fields }) => fields.length === 0),
-    commands.filter(({ fields }) => fields.length > 0),
-  ];
+  const buttons = commands.filter(({ fields }) => fields.length === 0);
+  const forms = commands.filter(({ fields }) => fields.length > 0);
   if (commands.length === 0 && !collection.canRemove) return null;
-  const name = path.slice(1);
+  const remove = () => request("DELETE", path).then(onDone);
+  const control = (command: Command) => <CommandOf key={command.name} {...{ command, path, row, onDone }} />;
   return (
     <section class="card">
       <h2>{say("next")}</h2>
       <p>{say("nextAbout")}</p>
       <div class="row">
-        {buttons.map(command => (
-          <CommandOf key={command.name} command={command} path={path} row={row} onDone={onDone} />
-        ))}
+        {buttons.map(control)}
         {collection.canRemove && (
-          <Sure
-            question={say("removeSure", { name })}
-            onAct={() => request("DELETE", path).then(onDone)}
-            done={say("removed")}
-          >
+          <Sure question={say("removeSure", { name: path.slice(1) })} onAct={remove} done={say("removed")}>
             {say("remove")}
           </Sure>
         )}
       </div>
-      {forms.map(command => (
-        <CommandOf key={command.name} command={command} path={path} row={row} onDone={onDone} />
-      ))}
+      {forms.map(control)}
     </section>
   );
 }
@@ -96,36 +146,32 @@ export function RowPage({ collection, id }: { collection: Collection; id: string
     again();
     setTurn(turn + 1);
   };
-  const isGone = row.value.problem?.status === 404;
+  const gone = <p class="empty">{say("gone", { name: `${collection.singular} ${id}` })}</p>;
   return (
     <>
-      {isGone ? (
-        <p class="empty">{say("gone", { name: `${collection.singular} ${id}` })}</p>
-      ) : (
-        <Shown of={row} onRetry={again}>
-          {now => (
-            <div class="row-page">
-              <section class="card">
-                <h2>{say("facts")}</h2>
-                <dl class="row-facts">
-                  {collection.fields.map(field => (
-                    <div key={field.name}>
-                      <dt title={field.meaning}>{field.name}</dt>
-                      <dd>
-                        <Value field={field} value={now[field.name]} />
-                      </dd>
-                    </div>
-                  ))}
-                </dl>
-                {collection.hasHistory && hasRole("operator") && (
-                  <a href={href(`console/trace/${collection.name}/${id}`)}>{say("trace")}</a>
-                )}
-              </section>
-              <Commands collection={collection} path={path} row={now} onDone={done} />
-            </div>
-          )}
-        </Shown>
-      )}
+      <Shown of={row} onRetry={again} missing={gone}>
+        {now => (
+          <div class="row-page">
+            <section class="card">
+              <h2>{say("facts")}</h2>
+              <dl class="row-facts">
+                {collection.fields.map(field => (
+                  <div key={field.name}>
+                    <dt title={field.meaning}>{field.name}</dt>
+                    <dd>
+                      <Value field={field} value={now[field.name]} />
+                    </dd>
+                  </div>
+                ))}
+              </dl>
+              {collection.hasHistory && hasRole("operator") && (
+                <a href={href(`console/trace/${collection.name}/${id}`)}>{say("trace")}</a>
+              )}
+            </section>
+            <Commands collection={collection} path={path} row={now} onDone={done} />
+          </div>
+        )}
+      </Shown>
       {collection.hasHistory && <History path={path} turn={turn} />}
     </>
   );
@@ -133,23 +179,15 @@ export function RowPage({ collection, id }: { collection: Collection; id: string
 
 /** A form for each command that makes one. */
 export function NewRow({ collection }: { collection: Collection }) {
-  const create = (command: Command) => async (values: Values) => {
-    const made = numbered(await request<object>("POST", `/${collection.name}`, { body: bodyOfNew(command, values) }));
+  const make = (command: Command) => async (values: Values) => {
+    const made = await create(`/${collection.name}`, bodyOfNew(command, values));
     go(`console/data/${collection.name}/${made.id}`);
   };
-  return (
-    <>
-      {collection.commands
-        .filter(({ method }) => method === "POST")
-        .map(command => (
-          <section class="card" key={command.name}>
-            <Form
-              fields={command.fields.map(field => inputOf(field))}
-              send={say("create", { name: collection.singular })}
-              onSend={create(command)}
-            />
-          </section>
-        ))}
-    </>
-  );
+  const creating = collection.commands.filter(({ method }) => method === "POST");
+  const send = say("create", { name: collection.singular });
+  return creating.map(command => (
+    <section class="card" key={command.name}>
+      <Form fields={command.fields.map(field => inputOf(field))} send={send} onSend={make(command)} />
+    </section>
+  ));
 }

@@ -1,21 +1,217 @@
 // Where a drill is carried out: it breaks things, makes orders, looks what happens, and puts everything back, whatever becomes of it.
 
 import { signal } from "@preact/signals";
-import type { Declaration } from "../../core/declaration";
-import { ask, Problem, request } from "../../core/node";
-import { numbered } from "../../parts/numbered";
-import { type Facts, look, nothingYet, timeOfRefusal } from "./facts";
-import { PutBack } from "./put_back";
-import { cancelOf, collectionNamed, exampleOf, type Subject } from "./subjects";
+import type { Collection, Declaration } from "../../core/declaration";
+import { ask, asProblem, changeHeaders, Problem, read, request, sleep } from "../../core/node";
+import { create, numbered } from "../../core/rows";
+import { prefix } from "../../core/site";
+import { fromMenu } from "../../welcome/first";
+import type { Bulkheads, Circuit, ContextState, CountedBooks, Fault, Spans } from "../answers";
+
+interface Undo {
+  readonly method: "POST" | "PATCH" | "DELETE";
+  readonly path: string;
+  readonly body?: unknown;
+}
+
+const KEY = `crema.drill ${prefix}`;
+const AT_ONCE = 4; // a browser has six connections
+const AGAIN_MS = 1000;
+
+/** Faults and contexts are the node's: they come first, and cannot wait for another visit. */
+const isOfTheNode = ({ path }: Undo) => path.startsWith("/actuator/");
+
+/**
+ * What a drill has changed, and how each of it is put back: also when the page is closed in the middle, or the node is away for a while.
+ *
+ * The list stands in the browser's storage. What a closed page could not put back, the next one does.
+ */
+export class PutBack {
+  private open: readonly Undo[] = JSON.parse(localStorage.getItem(KEY) ?? "[]");
+  private readonly taken = new Set<Undo>();
+
+  add(undo: Undo): void {
+    this.keep([undo, ...this.open]); // the last comes first
+  }
+
+  get isEmpty(): boolean {
+    return this.open.length === 0;
+  }
+
+  /** Until nothing is left. */
+  async all(): Promise<void> {
+    for (const undo of this.open.filter(isOfTheNode)) await this.one(undo);
+    const work = async () => {
+      for (let next = this.take(); next; next = this.take()) await this.one(next);
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+  }
+
+  /** Those whose paths begin so, before the drill is over. */
+  async now(beginning: string): Promise<void> {
+    for (const undo of this.open.filter(({ path }) => path.startsWith(beginning))) await this.one(undo);
+  }
+
+  /** The page goes: only requests that need no answer are left to it. */
+  leave(): void {
+    for (const { method, path, body } of this.open.filter(isOfTheNode)) {
+      const headers = { "Content-Type": "application/json", "Crema-Page": "1" };
+      ask(path, { method, headers, body: JSON.stringify(body ?? {}), keepalive: true }).catch(() => undefined);
+    }
+  }
+
+  private take(): Undo | undefined {
+    const next = this.open.find(undo => !this.taken.has(undo));
+    if (next) this.taken.add(next);
+    return next;
+  }
+
+  // What is refused was put back already, or cannot be: an order that was delivered meanwhile.
+  private async one(undo: Undo): Promise<void> {
+    try {
+      await request(undo.method, undo.path, { body: undo.body ?? {} });
+    } catch (why) {
+      if (why instanceof Problem && why.isOfTheWay) {
+        await sleep(AGAIN_MS);
+        return this.one(undo);
+      }
+    }
+    this.keep(this.open.filter(other => other !== undo));
+  }
+
+  private keep(open: readonly Undo[]): void {
+    this.open = open;
+    if (open.length > 0) localStorage.setItem(KEY, JSON.stringify(open));
+    else localStorage.removeItem(KEY);
+  }
+}
+
+/** What a drill has to know of a system: which request begins the whole way, and which contexts take part in it. */
+export interface Subject {
+  /** The collection whose rows customers make. */
+  readonly orders: string;
+  /** The context that is asked before the customer has his answer. */
+  readonly partner?: string;
+  /** The context that is told afterwards. */
+  readonly later: string;
+  /** Fields of an order that depend on what the system sells now. */
+  readonly offered?: () => Promise<object>;
+  /** What has to be there first, and the field that names it. */
+  readonly needs?: readonly { collection: string; as: string; body?: Readonly<Record<string, unknown>> }[];
+}
+
+const ENOUGH = 100_000;
+
+export const subjects: Readonly<Record<string, Subject>> = {
+  cafeteria: { orders: "orders", partner: "payment", later: "drink", offered: fromMenu },
+  hotel: { orders: "books", partner: "pay", later: "alarm" },
+  preorder: { orders: "preReservations", partner: "payment", later: "receipt" },
+  rewards: { orders: "missions", later: "reward" },
+  breakfast: {
+    orders: "orders",
+    partner: "pay",
+    later: "delivery",
+    needs: [
+      { collection: "customers", as: "customerid" },
+      { collection: "foodCatalogs", as: "foodcaltalogid", body: { stock: ENOUGH } },
+    ],
+  },
+};
+
+/** How a row is taken back: it is removed, or canceled. */
+function cancelOf({ canRemove, commands }: Collection) {
+  if (canRemove) return { method: "DELETE" as const };
+  const cancel = commands.find(({ status, fields }) => status && /cancel/i.test(status) && fields.length === 0);
+  return cancel && { method: "PATCH" as const, body: { status: cancel.status } };
+}
+
+/** What is seen of a node while a drill runs. */
+export interface Facts {
+  /** Orders by how they were answered. */
+  readonly sent: number;
+  readonly accepted: number;
+  /** At once: 503. */
+  readonly refused: number;
+  /** After a while: 500, 504. */
+  readonly failed: number;
+  /** How long the node took to refuse one, mostly. */
+  readonly refusalMs?: number | undefined;
+  /** Orders that got no answer and were sent again, under the same key. */
+  readonly repeated: number;
+  readonly circuit?: Circuit | undefined;
+  readonly wasOpen: boolean;
+  /** Messages for the context that is told later. */
+  readonly waiting: number;
+  readonly mostWaiting: number;
+  readonly struck: number;
+  readonly isAlive?: boolean | undefined;
+  readonly wasAway: boolean;
+  readonly books?: CountedBooks["status"] | undefined;
+  /** Everything is as before the drill. */
+  readonly isHealed: boolean;
+}
+
+const nothingYet: Facts = {
+  sent: 0,
+  accepted: 0,
+  refused: 0,
+  failed: 0,
+  repeated: 0,
+  wasOpen: false,
+  waiting: 0,
+  mostWaiting: 0,
+  struck: 0,
+  wasAway: false,
+  isHealed: false,
+};
+
+const orNothing = <T>(path: string) => read<T>(path).catch(() => undefined);
+
+const isUp = () =>
+  read("/actuator/health/liveness").then(
+    () => true,
+    why => (why instanceof Problem && why.status === 503 ? false : undefined),
+  );
+
+/** Looks at the node. One question after the other: the connections are for the orders. */
+async function look(subject: Subject, before: () => Facts): Promise<Partial<Facts>> {
+  const isAlive = await isUp();
+  if (isAlive === undefined) return { isAlive, wasAway: true };
+  const breakers = await orNothing<Bulkheads>("/actuator/circuitbreakers");
+  const contexts = await orNothing<readonly ContextState[]>("/actuator/contexts");
+  const faults = await orNothing<readonly Fault[]>("/actuator/faults");
+  const books = await orNothing<CountedBooks>("/actuator/books");
+  const circuit = breakers?.circuitBreakers[subject.partner ?? ""]?.state;
+  const waiting = contexts?.find(({ name }) => name === subject.later)?.outbox ?? 0;
+  const struck = faults?.reduce((sum, fault) => sum + fault.fired, 0) ?? 0;
+  return {
+    isAlive,
+    circuit,
+    wasOpen: before().wasOpen || circuit === "OPEN",
+    waiting,
+    mostWaiting: Math.max(before().mostWaiting, waiting),
+    struck: Math.max(before().struck, struck),
+    books: books?.status,
+  };
+}
+
+/** By the node's own record: in the browser, an order also waits for one of six connections. */
+async function timeOfRefusal(): Promise<number | undefined> {
+  const found = await orNothing<Spans>("/actuator/traces");
+  const took = (found?.spans ?? [])
+    .filter(({ kind, note }) => kind === "request" && note === "status=503")
+    .map(({ durationUs }) => durationUs / 1000)
+    .sort((a, b) => a - b);
+  return took[Math.floor(took.length / 2)];
+}
 
 const LOOK_EVERY_MS = 700;
 const LONGEST_MS = 90_000; // a fault ends by then, also if nobody is left to heal it
 const ORDERS_MOST = 400;
 
-const pause = (ms: number) => new Promise<void>(resolve => setTimeout(resolve, ms));
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
-export interface Load {
+interface Load {
   readonly customers: number;
   readonly most?: number;
   readonly untilMs: number;
@@ -74,7 +270,7 @@ export class Lab {
 
   /** Ends the faults before the drill is over. */
   heal(): Promise<void> {
-    return this.back.healFaults();
+    return this.back.now("/actuator/faults");
   }
 
   // ---- looking
@@ -84,7 +280,7 @@ export class Lab {
     const deadline = Date.now() + ms;
     while (!condition(this.facts.value)) {
       if (Date.now() > deadline || this.end.aborted) return false;
-      await pause(100);
+      await sleep(100);
     }
     return true;
   }
@@ -100,21 +296,28 @@ export class Lab {
   private async keepLooking(looking: { on: boolean }): Promise<void> {
     while (looking.on) {
       this.see(await look(this.subject, () => this.facts.value));
-      await pause(LOOK_EVERY_MS);
+      await sleep(LOOK_EVERY_MS);
     }
   }
 
   // ---- ordering
 
+  private collection(name: string): Collection | undefined {
+    return this.declaration.collections.find(collection => collection.name === name);
+  }
+
+  /** A body that would be taken, as the declaration has it. */
+  private exampleOf(name: string): Readonly<Record<string, unknown>> {
+    return this.collection(name)?.commands.find(({ method }) => method === "POST")?.example ?? {};
+  }
+
   private async make(name: string, more: Readonly<Record<string, unknown>>): Promise<number> {
-    const collection = collectionNamed(this.declaration, name);
-    const row = await request<object>("POST", `/${name}`, { body: { ...exampleOf(collection), ...more } });
-    return this.made(name, row);
+    return this.made(name, await create(`/${name}`, { ...this.exampleOf(name), ...more }));
   }
 
   private made(name: string, row: object): number {
     const { id } = numbered(row);
-    const collection = collectionNamed(this.declaration, name);
+    const collection = this.collection(name);
     const cancel = collection && cancelOf(collection);
     if (cancel) this.back.add({ ...cancel, path: `/${name}/${id}` });
     return id;
@@ -124,7 +327,7 @@ export class Lab {
     const { orders, offered, needs = [] } = this.subject;
     const named: Record<string, number> = {};
     for (const { collection, as, body = {} } of needs) named[as] = await this.make(collection, body);
-    this.body = { ...exampleOf(collectionNamed(this.declaration, orders)), ...named, ...(await offered?.()) };
+    this.body = { ...this.exampleOf(orders), ...named, ...(await offered?.()) };
   }
 
   /** Customers who order one after the other. */
@@ -150,30 +353,25 @@ export class Lab {
       if (answer === undefined) return this.see({ accepted: accepted + 1 });
       if (insists && answer.isOfTheWay && !this.end.aborted) {
         this.see({ repeated: repeated + 1, wasAway: this.facts.value.wasAway || answer.status === 0 });
-        await pause(300);
+        await sleep(300);
         continue;
       }
       if (answer.status !== 503) return this.see({ failed: failed + 1 });
       this.see({ refused: refused + 1 });
-      return pause(100); // who is refused thinks for a moment
+      return sleep(100); // who is refused thinks for a moment
     }
   }
 
   /** Undefined: it was accepted. */
   private async post(key: string): Promise<Problem | undefined> {
     const name = this.subject.orders;
-    const headers = {
-      Accept: "application/json",
-      "Content-Type": "application/json",
-      "Crema-Page": "1",
-      "Idempotency-Key": key,
-    };
+    const headers = { ...changeHeaders, "Idempotency-Key": key };
     try {
       const answer = await ask(`/${name}`, { method: "POST", headers, body: JSON.stringify(this.body) });
       this.made(name, await answer.json());
       return undefined;
     } catch (why) {
-      return why instanceof Problem ? why : new Problem(0, String(why));
+      return asProblem(why);
     }
   }
 }

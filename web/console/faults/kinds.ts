@@ -3,7 +3,7 @@
 import type { Field } from "../../parts/form";
 import { say } from "./texts";
 
-export type Place = "handler" | "link" | "actor" | "projector" | "journal" | "node" | "nodes" | "member" | "shard";
+type Place = "handler" | "link" | "actor" | "projector" | "journal" | "node" | "nodes" | "member" | "shard";
 
 interface Kind {
   readonly name: string;
@@ -92,48 +92,32 @@ const DAY_MS = 24 * 3600 * 1000;
 /** The fields that mean something to this kind. */
 export function fieldsOf(group: Group, kind: Kind, parts: Parts): Field[] {
   const targets = targetsOf(kind, parts);
-  const target: Field = {
-    name: "target",
-    label: say("target"),
-    kind: "text",
-    required: true,
-    suggestions: targets,
-    ...(targets[0] && { value: targets[0] }),
-    ...(group === "handler" && { hint: say("targetHint", { example: `${parts.contexts[0]}/17` }) }),
-  };
-  const amount = (name: string, label: Parameters<typeof say>[0], more: Partial<Field>): Field => ({
-    name,
-    label: say(label),
-    kind: "number",
-    ...more,
-  });
-  const isOnce = endsTheNode(group, kind.name) || kind.name === "step-down";
-  return [
-    target,
-    ...(kind.delay
-      ? [
-          amount("delayMinMs", "delayMin", { min: 0, value: 400, required: true }),
-          amount("delayMaxMs", "delayMax", { min: 1, value: 620, required: true }),
-        ]
-      : []),
-    ...(kind.by ? [amount("byMs", "by", { value: 3_600_000, required: true, hint: say("byHint") })] : []),
-    ...(kind.always || isOnce
-      ? []
-      : [
-          amount("rate", "rate", { min: 0.001, max: 1, step: "any", hint: say("rateHint") }),
-          amount("count", "count", { min: 1, hint: say("countHint") }),
-        ]),
-    ...(isOnce
-      ? []
-      : [
-          amount("durationMs", "lasts", {
-            min: 1,
-            max: DAY_MS,
-            value: LASTS_MS,
-            required: group === "nodes",
-            hint: say("lastsHint"),
-          }),
-        ]),
-    { name: "note", label: say("note"), kind: "text", maxLength: 200 },
+  const hint = group === "handler" ? say("targetHint", { example: `${parts.contexts[0]}/17` }) : undefined;
+  const fields: Field[] = [
+    {
+      name: "target",
+      label: say("target"),
+      kind: "text",
+      required: true,
+      suggestions: targets,
+      value: targets[0],
+      hint,
+    },
   ];
+  const addNumber = (name: string, label: Parameters<typeof say>[0], more: Partial<Field>) =>
+    fields.push({ name, label: say(label), kind: "number", ...more });
+  if (kind.delay) {
+    addNumber("delayMinMs", "delayMin", { min: 0, value: 400, required: true });
+    addNumber("delayMaxMs", "delayMax", { min: 1, value: 620, required: true });
+  }
+  if (kind.by) addNumber("byMs", "by", { value: 3_600_000, required: true, hint: say("byHint") });
+  const isOnce = endsTheNode(group, kind.name) || kind.name === "step-down";
+  if (!isOnce && !kind.always) {
+    addNumber("rate", "rate", { min: 0.001, max: 1, step: "any", hint: say("rateHint") });
+    addNumber("count", "count", { min: 1, hint: say("countHint") });
+  }
+  const required = group === "nodes";
+  if (!isOnce)
+    addNumber("durationMs", "lasts", { min: 1, max: DAY_MS, value: LASTS_MS, required, hint: say("lastsHint") });
+  return [...fields, { name: "note", label: say("note"), kind: "text", maxLength: 200 }];
 }

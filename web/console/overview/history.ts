@@ -1,9 +1,9 @@
 // The last hour of the node's figures. Read once; then only what is new, so that a page may stay open for days.
 
-import { type Signal, signal } from "@preact/signals";
-import { useEffect, useMemo } from "preact/hooks";
-import type { Loaded } from "../../core/live";
-import { Problem, read } from "../../core/node";
+import { type Signal, useSignal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+import { LOADING, type Loaded } from "../../core/live";
+import { asProblem, read } from "../../core/node";
 import type { FigureHistory } from "../answers";
 
 const figures = [
@@ -31,12 +31,11 @@ export interface History {
   readonly series: Readonly<Record<Figure, Points>>;
 }
 
+const seriesOf = (pointsOf: (figure: Figure) => Points) =>
+  Object.fromEntries(figures.map(name => [name, pointsOf(name)])) as History["series"];
+
 const POINTS_MAX = 720;
-const EMPTY: History = {
-  stepSeconds: 5,
-  times: [],
-  series: Object.fromEntries(figures.map(name => [name, []])) as unknown as History["series"],
-};
+const EMPTY: History = { stepSeconds: 5, times: [], series: seriesOf(() => []) };
 
 /** Adds what is new in an answer. Where the node was away in between, a point without values parts the lines. */
 export function append(before: History, { stepSeconds, to, series }: FigureHistory): History {
@@ -53,9 +52,7 @@ export function append(before: History, { stepSeconds, to, series }: FigureHisto
   return {
     stepSeconds,
     times: join(before.times, last + stepSeconds, answered),
-    series: Object.fromEntries(
-      figures.map(name => [name, join(before.series[name], null, series[name])]),
-    ) as unknown as History["series"],
+    series: seriesOf(name => join(before.series[name], null, series[name])),
   };
 }
 
@@ -66,11 +63,7 @@ export function lastMinutes({ stepSeconds, times, series }: History, minutes: nu
   const from = times.findIndex(time => time > begin);
   const isShort = times.length > 0 && (times[0] as number) > begin + stepSeconds;
   const cut = <T>(all: readonly T[], before: T) => (isShort ? [before, ...all] : all.slice(Math.max(from, 0)));
-  return {
-    stepSeconds,
-    times: cut(times, begin),
-    series: Object.fromEntries(figures.map(name => [name, cut(series[name], null)])) as unknown as History["series"],
-  };
+  return { stepSeconds, times: cut(times, begin), series: seriesOf(name => cut(series[name], null)) };
 }
 
 /** How many points may have come since the last answer. */
@@ -78,7 +71,7 @@ export const pointsSince = (elapsedMs: number, stepSeconds: number) =>
   Math.min(POINTS_MAX, Math.ceil(elapsedMs / 1000 / stepSeconds) + 1);
 
 export function useHistory(): Signal<Loaded<History>> {
-  const shown = useMemo(() => signal<Loaded<History>>({ data: undefined, problem: undefined, loading: true }), []);
+  const shown = useSignal<Loaded<History>>(LOADING);
   useEffect(() => {
     const end = new AbortController();
     let next: ReturnType<typeof setTimeout> | undefined;
@@ -92,8 +85,7 @@ export function useHistory(): Signal<Loaded<History>> {
         shown.value = { data: append(data, answer), problem: undefined, loading: false };
       } catch (why) {
         if (end.signal.aborted) return;
-        const problem = why instanceof Problem ? why : new Problem(0, String(why));
-        shown.value = { data: shown.peek().data, problem, loading: false };
+        shown.value = { data: shown.peek().data, problem: asProblem(why), loading: false };
       }
       if (!document.hidden) wait();
     };

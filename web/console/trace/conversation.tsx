@@ -1,17 +1,276 @@
 // One conversation: all that followed from one request, as a tree with its times. A step is opened by its link, which can be shared.
 
-import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import type { Signal } from "@preact/signals";
+import { useId } from "preact/hooks";
 import { duration, parseTime } from "../../core/format";
+import { type Loaded, useLoaded, usePastEvents } from "../../core/live";
 import { place as here, href, setQuery } from "../../core/router";
-import { Badge } from "../../parts/badge";
-import { Time } from "../../parts/time";
-import { Bar } from "./bar";
-import { SequenceDiagram } from "./sequence";
-import { SpanTable } from "./spans";
-import { StepDetails } from "./step";
-import { messageOf, type Period, type Placed, periodOf, type Step, withAllThatFollowed } from "./steps";
+import { Details } from "../../parts/details";
+import { Failure, Loading } from "../../parts/shown";
+import { Head, Wide } from "../../parts/table";
+import { Badge, type Fact, Facts, Payload, Time } from "../../parts/values";
+import type { Spans } from "../answers";
+import {
+  type Arrow,
+  contextOf,
+  messageOf,
+  type Note,
+  nestSpans,
+  numberOf,
+  type Period,
+  type Placed,
+  type PlacedSpan,
+  periodOf,
+  type Step,
+  sequenceOf,
+  withAllThatFollowed,
+} from "./steps";
 import { say } from "./texts";
+
+const COLUMN = 150;
+const LINE = 34;
+const HEAD = 34;
+const LETTER = 7; // about as wide as one is
+
+const middle = (column: number) => COLUMN * (column + 0.5);
+
+/** As much of a text as there is room for; all of it is shown on hover. */
+function Words({ x, y, text, room, kind }: { x: number; y: number; text: string; room: number; kind: string }) {
+  const most = Math.floor(room / LETTER);
+  return (
+    <text x={x} y={y} class={kind}>
+      {text.length > most ? `${text.slice(0, most - 1)}…` : text}
+      <title>{text}</title>
+    </text>
+  );
+}
+
+function ArrowLine({ arrow, y, head }: { arrow: Arrow; y: number; head: string }) {
+  const from = middle(arrow.from);
+  const to = middle(arrow.to);
+  if (from === to)
+    return (
+      <>
+        <path class="arrow message" d={`M${from},${y - 8} h26 v12 h-24`} marker-end={`url(#${head})`} />
+        <Words x={from + 60} y={y} text={arrow.text} room={COLUMN / 2} kind="said" />
+      </>
+    );
+  const room = Math.abs(to - from) - 12;
+  return (
+    <>
+      <line class={`arrow ${arrow.kind}`} x1={from} y1={y} x2={to} y2={y} marker-end={`url(#${head})`} />
+      {arrow.text && <Words x={(from + to) / 2} y={y - 6} text={arrow.text} room={room} kind="said" />}
+    </>
+  );
+}
+
+function NoteBox({ note, y }: { note: Note; y: number }) {
+  const x = middle(note.at);
+  const width = COLUMN - 10;
+  return (
+    <>
+      <rect class="note" x={x - width / 2} y={y - 17} width={width} height={24} rx={5} />
+      <Words x={x} y={y} text={note.text} room={width - 8} kind="noted" />
+    </>
+  );
+}
+
+interface DiagramProps {
+  readonly steps: readonly Placed[];
+  readonly chosen: string | undefined;
+  readonly onChoose: (place: string) => void;
+}
+
+/** Who said what to whom: contexts side by side, time downwards. */
+function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
+  const head = useId();
+  const { participants, lines } = sequenceOf(steps);
+  const width = participants.length * COLUMN;
+  const height = HEAD + (lines.length + 0.5) * LINE;
+  const first = steps[0]?.step;
+  const about = first && `: ${contextOf(first.aggregate)} ${numberOf(first.aggregate)}`;
+  const title = say("between") + (about ?? "");
+  return (
+    <Wide label={say("between")}>
+      <svg
+        class="sequence"
+        width={width}
+        height={height}
+        viewBox={`0 0 ${width} ${height}`}
+        role="img"
+        aria-label={title}
+      >
+        <defs>
+          <marker
+            id={head}
+            viewBox="0 0 8 8"
+            refX="8"
+            refY="4"
+            markerUnits="userSpaceOnUse"
+            markerWidth="8"
+            markerHeight="8"
+            orient="auto"
+          >
+            <path class="head" d="M0,0 L8,4 L0,8 z" />
+          </marker>
+        </defs>
+        {participants.map((name, i) => (
+          <g key={name}>
+            <line class="life" x1={middle(i)} y1={HEAD} x2={middle(i)} y2={height} />
+            <rect class="who" x={i * COLUMN + 5} y={2} width={COLUMN - 10} height={HEAD - 8} rx={6} />
+            <Words x={middle(i)} y={20} text={name || say("client")} room={COLUMN - 16} kind="name" />
+          </g>
+        ))}
+        {lines.map((line, i) => {
+          const y = HEAD + (i + 1) * LINE - 6;
+          return (
+            // Only a shorter way for the mouse: the same steps are links in the table above.
+            // biome-ignore lint/a11y/noStaticElementInteractions: see above
+            <g
+              key={`${line.of.place} ${line.kind}`}
+              class={line.of.place === chosen ? "line chosen" : "line"}
+              onClick={() => onChoose(line.of.place)}
+            >
+              {line.kind === "note" ? <NoteBox note={line} y={y} /> : <ArrowLine arrow={line} y={y} head={head} />}
+            </g>
+          );
+        })}
+      </svg>
+    </Wide>
+  );
+}
+
+interface BarProps {
+  readonly whole: Period;
+  /** Until `begins` it waits: drawn lighter. */
+  readonly from: number;
+  readonly begins?: number;
+  readonly to: number;
+  readonly failed?: boolean;
+}
+
+const NARROWEST = 0.6; // of 100: a moment is seen, too
+
+/** A stretch of time under the whole in which it lies. Every bar of a table has the same scale. */
+function Bar({ whole, from, begins = from, to, failed = false }: BarProps) {
+  const length = whole.to - whole.from || 1;
+  const place = (moment: number) => Math.min(((moment - whole.from) / length) * 100, 100 - NARROWEST);
+  return (
+    <svg class={failed ? "bar failed" : "bar"} viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">
+      <rect class="waits" x={place(from)} width={Math.max(place(begins) - place(from), 0)} height={10} />
+      <rect x={place(begins)} width={Math.max(place(to) - place(begins), NARROWEST)} height={10} />
+    </svg>
+  );
+}
+
+/** The spans of one trace. They come in as they end, so they are read again after each event of it. */
+export function useSpans(traceId: string): Signal<Loaded<Spans>> {
+  const [spans] = useLoaded<Spans>(`/actuator/traces/${traceId}`, {
+    after: { when: event => event.traceId === traceId },
+  });
+  return spans;
+}
+
+function SpanRow({ placed: { span, depth }, from, to }: { placed: PlacedSpan; from: number; to: number }) {
+  const start = span.startUs - from;
+  return (
+    <tr>
+      <th scope="row">
+        <span class="depth" style={{ paddingInlineStart: `${depth * 0.8}rem` }}>
+          {span.name}
+          <small>
+            {span.kind} {span.aggregate}
+          </small>
+        </span>
+      </th>
+      <td>
+        {span.note} {span.failed && <Badge tone="bad">{say("failed")}</Badge>}
+      </td>
+      <td class="number">{duration(span.durationUs / 1000)}</td>
+      <td class="bars">
+        <Bar whole={{ from: 0, to: to - from }} from={start} to={start + span.durationUs} failed={span.failed} />
+      </td>
+    </tr>
+  );
+}
+
+const timeHeading = () => ({ title: say("time"), class: "bars" });
+
+/** Where the time of a trace went: its spans, each below the one that it is a part of. */
+export function SpanTable({ traceId }: { traceId: string }) {
+  const { data, problem, loading } = useSpans(traceId).value;
+  if (loading) return <Loading />;
+  if (problem?.status === 404) return <p class="empty">{say("noSpans")}</p>;
+  if (!data) return problem ? <Failure problem={problem} /> : null;
+  const from = Math.min(...data.spans.map(span => span.startUs));
+  const to = Math.max(...data.spans.map(span => span.startUs + span.durationUs));
+  return (
+    <Wide label={say("spans")}>
+      <table class="steps">
+        <Head of={[say("part"), say("notes"), { title: say("took"), class: "number" }, timeHeading()]} />
+        <tbody>
+          {nestSpans(data.spans).map(placed => (
+            <SpanRow key={placed.span.spanId + placed.span.kind} placed={placed} from={from} to={to} />
+          ))}
+        </tbody>
+      </table>
+    </Wide>
+  );
+}
+
+// The events of one record have the places from its number on.
+function RecordedEvents({ step }: { step: Step }) {
+  const count = step.events?.length ?? 0;
+  const { data, loading } = usePastEvents(count > 0 ? `/events?from=${step.sequence}` : undefined, count);
+  if (count === 0) return <p>{say("noEvents")}</p>;
+  if (loading) return <Loading />;
+  return (
+    <>
+      {data?.map(event => (
+        <details key={event.offset} open>
+          <summary>{event.eventType}</summary>
+          <Payload of={event} />
+          <a href={href(`console/events/${event.offset}`)}>{say("openEvent")}</a>
+        </details>
+      ))}
+    </>
+  );
+}
+
+/** The command that came, the events that were recorded, how long it took, and where to look next. */
+function StepDetails({ step, since }: { step: Step; since: number }) {
+  const { queuedMs, handledMs, committedMs, traceId, spanId } = step;
+  const command = (
+    <>
+      {say(step.cause)} <code>{messageOf(step)}</code>
+    </>
+  );
+  const trace = (
+    <a class="code" href={href(`console/trace/${traceId}`)}>
+      {traceId}
+    </a>
+  );
+  const facts: readonly Fact[] = [
+    [say("command"), command],
+    [say("waited"), queuedMs !== undefined && handledMs !== undefined && duration(handledMs - queuedMs)],
+    [say("handled"), handledMs !== undefined && duration(handledMs - since)],
+    [say("committed"), committedMs !== undefined && duration(committedMs - since)],
+    [say("notes"), step.notes?.join(", ")],
+    [say("trace"), traceId && trace],
+    [say("span"), spanId && <code>{spanId}</code>],
+  ];
+  return (
+    <div class="details">
+      <Facts class="facts" of={facts} />
+      <RecordedEvents step={step} />
+      <p class="row">
+        <a href={href(`console/data/${step.aggregate}`)}>{say("openRow", { name: step.aggregate })}</a>
+        <a href={href(`console/trace/${step.aggregate}`)}>{say("aggregateOf", { name: step.aggregate })}</a>
+        {(step.state === "waiting" || step.state === "dead") && <a href={href("console/stuck")}>{say("whyWaits")}</a>}
+      </p>
+    </div>
+  );
+}
 
 function Marks({ step }: { step: Step }) {
   const { state, deadLetter, failedTries } = step;
@@ -33,24 +292,8 @@ function outcomeOf(step: Step): string {
   return say(step.cause === "notification" ? "delivered" : "unchanged");
 }
 
-/** What is made only once somebody wants to see it. */
-function More({ title, isOpen, children }: { title: string; isOpen: boolean; children: () => ComponentChildren }) {
-  const [isShown, show] = useState(isOpen);
-  return (
-    <details open={isShown} onToggle={event => show(event.currentTarget.open)}>
-      <summary>{title}</summary>
-      {isShown && children()}
-    </details>
-  );
-}
-
-interface RowProps {
-  readonly placed: Placed;
-  readonly whole: Period;
-  readonly isOpen: boolean;
-}
-
-function StepRow({ placed: { step, place, depth }, whole, isOpen }: RowProps) {
+function StepRow({ placed, whole, isOpen }: { placed: Placed; whole: Period; isOpen: boolean }) {
+  const { step, place, depth } = placed;
   const { handledMs, queuedMs = handledMs, committedMs = handledMs } = step;
   const query = new URLSearchParams(here.value.query);
   if (isOpen) query.delete("step");
@@ -113,18 +356,7 @@ export function Conversation({ root, place, startedAt, isOpen }: Props) {
       <Heading root={root} whole={whole} startedAt={startedAt} />
       <div class="table">
         <table class="steps">
-          <thead>
-            <tr>
-              <th scope="col">{say("step")}</th>
-              <th scope="col">{say("outcome")}</th>
-              <th scope="col" class="number">
-                {say("when")}
-              </th>
-              <th scope="col" class="bars">
-                {say("time")}
-              </th>
-            </tr>
-          </thead>
+          <Head of={[say("step"), say("outcome"), { title: say("when"), class: "number" }, timeHeading()]} />
           {steps.map(placed => (
             <tbody key={placed.place}>
               <StepRow placed={placed} whole={whole} isOpen={placed.place === chosen} />
@@ -139,13 +371,13 @@ export function Conversation({ root, place, startedAt, isOpen }: Props) {
           ))}
         </table>
       </div>
-      <More title={say("between")} isOpen={isOpen}>
-        {() => <SequenceDiagram steps={steps} chosen={chosen} onChoose={choose} />}
-      </More>
+      <Details title={say("between")} startsOpen={isOpen}>
+        <SequenceDiagram steps={steps} chosen={chosen} onChoose={choose} />
+      </Details>
       {traceId && (
-        <More title={say("spans")} isOpen={isOpen}>
-          {() => <SpanTable traceId={traceId} />}
-        </More>
+        <Details title={say("spans")} startsOpen={isOpen}>
+          <SpanTable traceId={traceId} />
+        </Details>
       )}
     </article>
   );

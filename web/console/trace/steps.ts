@@ -1,5 +1,6 @@
 // What a causal tree says, in the forms that the page draws: rows with their depth, and messages between contexts. Pure.
 
+import { grouped } from "../../core/grouped";
 import type { components } from "../../core/schema";
 
 export type Tree = components["schemas"]["causalTree"];
@@ -36,10 +37,7 @@ export function periodOf(steps: readonly Placed[]): Period {
 }
 
 /** What came to the aggregate: "make_drink"; empty for a request. */
-export function messageOf({ cause, message }: Step): string {
-  if (cause === "request") return "";
-  return message ?? "";
-}
+export const messageOf = ({ cause, message = "" }: Step): string => (cause === "request" ? "" : message);
 
 // ---- messages between contexts
 
@@ -58,63 +56,51 @@ export interface Note {
   readonly of: Placed;
 }
 
-export interface Sequence {
+interface Sequence {
   /** Contexts, in the order in which they took part. The first, with an empty name, is who sent the request. */
   readonly participants: readonly string[];
   readonly lines: readonly (Arrow | Note)[];
 }
 
-class SequenceWriter {
-  readonly participants: string[] = [""];
-  readonly lines: (Arrow | Note)[] = [];
-  private readonly told: (() => void)[] = []; // what is told afterwards, in its order
-
-  constructor(private readonly placed: ReadonlyMap<Step, Placed>) {}
-
-  participant({ aggregate }: Step): number {
-    const name = contextOf(aggregate);
-    if (!this.participants.includes(name)) this.participants.push(name);
-    return this.participants.indexOf(name);
-  }
-
-  arrow(kind: Arrow["kind"], from: number, to: number, step: Step, text = messageOf(step)): void {
-    const of = this.placed.get(step);
-    if (of) this.lines.push({ kind, from, to, text, of });
-  }
-
-  // Whom it asks comes first: they record before it does. What it tells others leaves once all of them have recorded.
-  whatHappened(step: Step): void {
-    const at = this.participant(step);
-    for (const asked of step.steps.filter(next => next.cause === "ask")) {
-      const partner = this.participant(asked);
-      this.arrow("ask", at, partner, asked);
-      this.whatHappened(asked);
-      this.arrow("reply", partner, at, asked, "");
-    }
-    const of = this.placed.get(step);
-    const text = (step.events ?? []).join(", ");
-    if (of && text) this.lines.push({ kind: "note", at, text, of });
-    for (const told of step.steps.filter(next => next.cause !== "ask"))
-      this.told.push(() => {
-        this.arrow("message", at, this.participant(told), told, messageOf(told) || told.cause);
-        this.whatHappened(told);
-      });
-  }
-
-  whatFollowed(): void {
-    for (let next = this.told.shift(); next; next = this.told.shift()) next();
-  }
-}
-
 export function sequenceOf(steps: readonly Placed[]): Sequence {
+  const placed = new Map(steps.map(one => [one.step, one]));
+  const participants = [""];
+  const lines: (Arrow | Note)[] = [];
+  const toTell: { from: number; told: Step }[] = [];
+  const participant = ({ aggregate }: Step) => {
+    const name = contextOf(aggregate);
+    if (!participants.includes(name)) participants.push(name);
+    return participants.indexOf(name);
+  };
+  const arrow = (kind: Arrow["kind"], from: number, to: number, step: Step, text = messageOf(step)) => {
+    const of = placed.get(step);
+    if (of) lines.push({ kind, from, to, text, of });
+  };
+  // What it asks comes first: those record before it does. What it tells others leaves once all of them have recorded.
+  const whatHappened = (step: Step) => {
+    const at = participant(step);
+    for (const asked of step.steps.filter(next => next.cause === "ask")) {
+      const partner = participant(asked);
+      arrow("ask", at, partner, asked);
+      whatHappened(asked);
+      arrow("reply", partner, at, asked, "");
+    }
+    const of = placed.get(step);
+    const text = (step.events ?? []).join(", ");
+    if (of && text) lines.push({ kind: "note", at, text, of });
+    for (const told of step.steps.filter(next => next.cause !== "ask")) toTell.push({ from: at, told });
+  };
   const root = steps[0]?.step;
-  const writer = new SequenceWriter(new Map(steps.map(placed => [placed.step, placed])));
   if (root) {
-    writer.arrow("ask", 0, writer.participant(root), root);
-    writer.whatHappened(root);
-    writer.whatFollowed();
+    arrow("ask", 0, participant(root), root);
+    whatHappened(root);
   }
-  return writer;
+  // The list grows meanwhile.
+  for (const { from, told } of toTell) {
+    arrow("message", from, participant(told), told, messageOf(told) || told.cause);
+    whatHappened(told);
+  }
+  return { participants, lines };
 }
 
 // ---- spans
@@ -129,11 +115,9 @@ export interface PlacedSpan {
 /** Each span behind the one that it is a part of, in the order in which they began. */
 export function nestSpans(spans: readonly Span[]): PlacedSpan[] {
   const known = new Set(spans.map(span => span.spanId));
-  const parts = new Map<string, Span[]>();
-  for (const span of [...spans].sort((a, b) => a.startUs - b.startUs)) {
-    const parent = span.parentSpanId !== undefined && known.has(span.parentSpanId) ? span.parentSpanId : "";
-    parts.set(parent, [...(parts.get(parent) ?? []), span]);
-  }
+  const parentOf = ({ parentSpanId = "" }: Span) => (known.has(parentSpanId) ? parentSpanId : "");
+  const inOrder = spans.toSorted((a, b) => a.startUs - b.startUs);
+  const parts = grouped(inOrder, parentOf);
   const nested: PlacedSpan[] = [];
   const add = (parent: string, depth: number) => {
     const own = parts.get(parent) ?? [];

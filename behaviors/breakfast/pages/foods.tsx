@@ -1,0 +1,43 @@
+// What there is to eat, with the stock as it is now.
+
+import type { ComponentChildren } from "preact";
+import { anyEventOf, useLoaded } from "../../../web/core/live";
+import { type Numbered, readAll } from "../../../web/core/rows";
+import { Shown } from "../../../web/parts/shown";
+import type { components } from "./schema";
+import { say } from "./texts";
+
+export type Food = components["schemas"]["foodCatalogView"] & Numbered;
+
+const useFoods = () =>
+  useLoaded<readonly Food[]>("/foodCatalogViews", { read: readAll, after: anyEventOf("foodCatalog") });
+
+/** A card for each food. */
+export function FoodCards({
+  empty,
+  children,
+}: {
+  empty: ComponentChildren;
+  children: (food: Food) => ComponentChildren;
+}) {
+  const [loaded, readAgain] = useFoods();
+  return (
+    <Shown of={loaded} onRetry={readAgain} empty={empty}>
+      {foods => (
+        <ul class="cards">
+          {foods.map(food => (
+            <li key={food.id} class="card">
+              {children(food)}
+            </li>
+          ))}
+        </ul>
+      )}
+    </Shown>
+  );
+}
+
+/** What an order calls a food: it may have left the catalogue. */
+export function useFoodNames(): (id: number) => string {
+  const foods = useFoods()[0].value.data ?? [];
+  return id => foods.find(food => food.foodCatalogId === id)?.name ?? say("food", { id });
+}

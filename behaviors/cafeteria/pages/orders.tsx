@@ -1,0 +1,115 @@
+// The orders of one phone number as they live, and what became of cancels that were asked for on this page.
+
+import { useState } from "preact/hooks";
+import type { NodeEvent } from "../../../web/core/events";
+import { useEvents } from "../../../web/core/live";
+import { request } from "../../../web/core/node";
+import type { Numbered } from "../../../web/core/rows";
+import { hasRole } from "../../../web/core/session";
+import { Act } from "../../../web/parts/act";
+import { type Rows, useOwnRows } from "../../../web/parts/lists";
+import { type Step, stepsCanceled, Way } from "../../../web/parts/way";
+import { money } from "./in_shop";
+import { Cup, nameOf } from "./menu";
+import type { components } from "./schema";
+import { say } from "./texts";
+import "./orders.css";
+
+export type Order = Pick<components["schemas"]["mypage"], "productName" | "qty" | "amt" | "status"> & Numbered;
+
+/** A cancel is accepted at once, and taken back where the drink was started already. */
+export const isRefused = ({ id, status }: Order, canceled: ReadonlySet<number>) =>
+  canceled.has(id) && ["Receipted", "Made", "HandedOver"].includes(status);
+
+export interface LiveOrders extends Rows<Order> {
+  /** The numbers of those for which this page asked it. */
+  readonly canceled: ReadonlySet<number>;
+  readonly cancel: (order: Order) => Promise<void>;
+  /** What became of the cancel was seen. */
+  readonly forget: (id: number) => void;
+}
+
+export const phoneField = (value: string) =>
+  ({ name: "phoneNumber", label: say("phone"), kind: "phone", required: true, maxLength: 32, value }) as const;
+
+const lastDigits = (phone: unknown) => String(phone).normalize("NFKC").replace(/\D/g, "").slice(-6);
+
+/** However the reader has spelled the number. */
+export const mayBeOf = (event: NodeEvent, phone: string) => lastDigits(event.phoneNumber) === lastDigits(phone);
+
+/** `phone` empty: none. */
+export function useOrders(phone: string): LiveOrders {
+  const [canceled, setCanceled] = useState<ReadonlySet<number>>(new Set());
+  const path = phone ? `/mypages/search/findByPhoneNumber?phoneNumber=${encodeURIComponent(phone)}` : undefined;
+  const all = useOwnRows<Order>(path, {
+    when: event => mayBeOf(event, phone),
+    // What a customer may follow is his drink: it tells all that comes after the order.
+    underWay: ({ id, status }) =>
+      status === "Ordered" || status === "Receipted" || canceled.has(id) ? `/drinks/${id}` : undefined,
+  });
+  const forget = (id: number) => setCanceled(now => new Set([...now].filter(other => other !== id)));
+
+  // A canceled drink is the end of it: then there is nothing more to wait for.
+  const [waitsFor] = canceled;
+  useEvents(waitsFor === undefined || hasRole("manager") ? undefined : `/drinks/${waitsFor}/events`, ({ events }) => {
+    if (waitsFor !== undefined && events.some(({ eventType }) => eventType === "DrinkCanceled")) forget(waitsFor);
+  });
+
+  const cancel = async (order: Order) => {
+    await request("PATCH", `/orders/${order.id}`, { body: { status: "OrderCanceled" } });
+    setCanceled(now => new Set([...now, order.id]));
+    all.put({ ...order, status: "OrderCanceled" });
+  };
+  return { ...all, canceled, cancel, forget };
+}
+
+/** The way of a drink; a canceled one ends early. */
+function stepsOf(status: Order["status"]): readonly Step[] {
+  const ordered = say("stepOrdered");
+  if (status === "OrderCanceled") return stepsCanceled(ordered, say("stepCanceled"));
+  const reached = ["Ordered", "Receipted", "Made", "HandedOver"].indexOf(status);
+  const stateOf = (i: number) => (i < reached || status === "Made" ? "done" : i === reached ? "now" : "next");
+  return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
+}
+
+function News({ status, refused }: { status: Order["status"]; refused: boolean }) {
+  if (refused) return <p class="busy">{say("tooLate")}</p>;
+  if (status === "OrderCanceled") return <p class="muted">{say("canceled")}</p>;
+  if (status === "HandedOver") return <p class="muted">{say("taken")}</p>;
+  return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
+}
+
+/** One order as its customer sees it: what it is, how far it has come, and the way out of it. */
+export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
+  const { id, productName, qty, amt, status } = order;
+  const refused = isRefused(order, live.canceled);
+  return (
+    <li class="card order arrives">
+      <div class="what">
+        <Cup product={productName} />
+        <div>
+          <strong>
+            {nameOf(productName)} ×&nbsp;{qty}
+          </strong>
+          <small>
+            #{id} · {money(amt)}
+          </small>
+        </div>
+        {status === "Ordered" && (
+          <Act onAct={() => live.cancel(order)} title={say("cancelOrder", { id })}>
+            {say("cancel")}
+          </Act>
+        )}
+        {refused && (
+          <button type="button" onClick={() => live.forget(id)}>
+            {say("understood")}
+          </button>
+        )}
+      </div>
+      <Way steps={stepsOf(status)} />
+      <div aria-live="polite">
+        <News status={status} refused={refused} />
+      </div>
+    </li>
+  );
+}

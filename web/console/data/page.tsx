@@ -1,0 +1,151 @@
+// Every collection of the system, made from its declaration alone: lists, finders, forms, and the history of each row.
+
+import { useEffect, useState } from "preact/hooks";
+import type { Collection, Declaration } from "../../core/declaration";
+import { number } from "../../core/format";
+import { useLoaded } from "../../core/live";
+import { go, href, place } from "../../core/router";
+import type { Paged } from "../../core/rows";
+import type { PageProps } from "../../pages";
+import { SaveCsv } from "../../parts/act";
+import { useDeclaration } from "../../parts/declared";
+import { Form } from "../../parts/form";
+import { Empty, Failure, Loading } from "../../parts/shown";
+import type { Info } from "../answers";
+import { say as title } from "../texts";
+import { inputOf } from "./fields";
+import { RowList } from "./list";
+import { NewRow, RowPage } from "./row";
+import { say } from "./texts";
+import "./data.css";
+
+/** The path of what is listed, by the address of the page. */
+function listedPath({ name, finders }: Collection, query: URLSearchParams): string {
+  const finder = finders.find(one => one.name === query.get("finder"));
+  if (!finder) return `/${name}`;
+  const wanted = finder.fields.map(field => [field.name, query.get(`by.${field.name}`) ?? ""]);
+  return `/${name}/search/${finder.name}?${new URLSearchParams(wanted)}`;
+}
+
+/** The declared finders as a form. What was searched for stands in the address, so that a link can be shared. */
+function Finders({ collection: { name, finders } }: { collection: Collection }) {
+  const { query } = place.value;
+  const [chosen, setChosen] = useState(query.get("finder") ?? finders[0]?.name);
+  const finder = finders.find(one => one.name === chosen);
+  if (!finder) return null;
+  const isSearched = query.has("finder");
+  const there = Object.fromEntries(finder.fields.map(field => [field.name, query.get(`by.${field.name}`)]));
+  const fields = finder.fields.map(field => inputOf(field, there));
+  const search = async (values: Readonly<Record<string, unknown>>) => {
+    const wanted = Object.entries(values).map(([field, value]) => [`by.${field}`, String(value)]);
+    go(`console/data/${name}?${new URLSearchParams([["finder", finder.name], ...wanted])}`);
+  };
+  return (
+    <details class="finders" open={isSearched}>
+      <summary class="link">{say("find")}</summary>
+      {finders.length > 1 && (
+        <label class="row">
+          {say("finder")}
+          <select value={chosen} onChange={event => setChosen(event.currentTarget.value)}>
+            {finders.map(one => (
+              <option key={one.name}>{one.name}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      <Form key={finder.name} fields={fields} send={say("find")} onSend={search} />
+      {isSearched && (
+        <p>
+          <a href={href(`console/data/${name}`)}>{say("allRows")}</a>
+        </p>
+      )}
+    </details>
+  );
+}
+
+const canCreate = ({ commands }: Collection) => commands.some(({ method }) => method === "POST");
+
+function Card({ collection: { name, hasHistory } }: { collection: Collection }) {
+  const [first] = useLoaded<Paged>(`/${name}?size=1`, { after: {} });
+  const total = first.value.data?.page.totalElements;
+  return (
+    <li class="card">
+      <h2>
+        <a href={href(`console/data/${name}`)}>{name}</a>
+      </h2>
+      <p>
+        {total !== undefined && (total === 1 ? say("oneRow") : say("rows", { count: number(total) }))}{" "}
+        {!hasHistory && <small>{say("view")}</small>}
+      </p>
+    </li>
+  );
+}
+
+function Collections({ collections }: Declaration) {
+  return (
+    <>
+      <p>{say("about")}</p>
+      <ul class="cards">
+        {collections.map(collection => (
+          <Card key={collection.name} collection={collection} />
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Listing({ collection }: { collection: Collection }) {
+  const isSearched = place.value.query.has("finder");
+  const path = listedPath(collection, place.value.query);
+  const empty = say(isSearched ? "notFound" : canCreate(collection) ? "emptyCan" : "empty");
+  return (
+    <>
+      <div class="row list-head">
+        {canCreate(collection) && (
+          <a class="button main" href={href(`console/data/${collection.name}/new`)}>
+            {say("create", { name: collection.singular })}
+          </a>
+        )}
+        <Finders key={place.value.query.get("finder")} collection={collection} />
+        <SaveCsv path={path} name={collection.name} />
+      </div>
+      <RowList collection={collection} path={path} empty={empty} />
+    </>
+  );
+}
+
+/** Other pages know a row by its context: "order/11". */
+function ByContext({ name, id }: { name: string; id: string | undefined }) {
+  const names = useLoaded<Info>("/actuator/info")[0].value.data?.collections;
+  const collection = names?.[name];
+  useEffect(() => {
+    if (collection) go(["console/data", collection, id].filter(Boolean).join("/"), { replace: true });
+  }, [collection, id]);
+  return names && !collection ? <Empty>{say("unknown", { name })}</Empty> : <Loading />;
+}
+
+function Wanted({ declaration, name, id }: { declaration: Declaration; name: string; id: string | undefined }) {
+  const collection = declaration.collections.find(one => one.name === name);
+  if (!name) return <Collections {...declaration} />;
+  if (!collection) return <ByContext name={name} id={id} />;
+  if (!id) return <Listing collection={collection} />;
+  return id === "new" ? <NewRow collection={collection} /> : <RowPage collection={collection} id={id} />;
+}
+
+export default function Data({ rest }: PageProps) {
+  const { data, problem, loading } = useDeclaration();
+  const [name = "", id] = rest.split("/");
+  return (
+    <>
+      <h1>
+        {name ? <a href={href("console/data")}>{title("data")}</a> : title("data")}
+        {name && " / "}
+        {name && (id ? <a href={href(`console/data/${name}`)}>{name}</a> : name)}
+        {id && ` / ${id}`}
+      </h1>
+      {loading && <Loading />}
+      {problem && <Failure problem={problem} />}
+      {data && <Wanted declaration={data} name={name} id={id} />}
+    </>
+  );
+}

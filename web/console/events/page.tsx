@@ -1,0 +1,308 @@
+// Everything that happens, as it happens. What is filtered stands in the address, so that a link can be shared.
+
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { type Batch, type NodeEvent, readPastEvents, type StreamState } from "../../core/events";
+import { number, parseTime } from "../../core/format";
+import { useEvents, usePastEvents } from "../../core/live";
+import { read } from "../../core/node";
+import { language } from "../../core/preferences";
+import { href, place, setQuery } from "../../core/router";
+import type { PageProps } from "../../pages";
+import { useDeclaration } from "../../parts/declared";
+import { Empty, Failure, Loading } from "../../parts/shown";
+import { Head } from "../../parts/table";
+import { Badge, Payload } from "../../parts/values";
+import { say as title } from "../texts";
+import { say } from "./texts";
+import "./events.css";
+
+const KEPT = 150;
+const SHOWN_OF_A_FLOOD = 30; // nobody reads more while they change several times a second
+const RATE_OVER_MS = 3000;
+
+interface Window {
+  /** Newest first. */
+  readonly events: readonly NodeEvent[];
+  /** How many came since it was paused. */
+  readonly missed: number;
+  readonly perSecond: number;
+  /** Not every event was read. */
+  readonly isSample: boolean;
+}
+
+interface Arrival {
+  readonly at: number;
+  readonly count: number;
+  readonly skipped: number;
+}
+
+/** The newest events, as far as somebody can look at them: a bounded list that can stand still while the stream goes on. */
+export class EventWindow {
+  private newest: readonly NodeEvent[] = [];
+  private shown: readonly NodeEvent[] | undefined; // while it is paused
+  private missed = 0;
+  private arrivals: readonly Arrival[] = [];
+
+  add({ events, skipped }: Batch, at: number): void {
+    const last = this.newest[0]?.offset ?? 0;
+    const fresh = events.filter(event => event.offset > last).reverse(); // what was told twice is shown once
+    this.newest = [...fresh, ...this.newest].slice(0, KEPT);
+    this.missed += fresh.length + skipped;
+    this.arrivals = [...this.arrivals, { at, count: fresh.length + skipped, skipped }];
+  }
+
+  /** What was there before the stream was followed. */
+  addPast(events: readonly NodeEvent[]): void {
+    const oldest = this.newest.at(-1)?.offset ?? Number.POSITIVE_INFINITY;
+    this.newest = [...this.newest, ...events.filter(event => event.offset < oldest).reverse()].slice(0, KEPT);
+  }
+
+  pause(): void {
+    if (this.shown) return;
+    this.shown = this.newest;
+    this.missed = 0;
+  }
+
+  goOn(): void {
+    this.shown = undefined;
+  }
+
+  get isPaused(): boolean {
+    return this.shown !== undefined;
+  }
+
+  look(now: number): Window {
+    this.arrivals = this.arrivals.filter(({ at }) => now - at < RATE_OVER_MS);
+    const count = this.arrivals.reduce((sum, arrival) => sum + arrival.count, 0);
+    const isSample = this.arrivals.some(({ skipped }) => skipped > 0);
+    return {
+      events: this.shown ?? (isSample ? this.newest.slice(0, SHOWN_OF_A_FLOOD) : this.newest),
+      missed: this.missed,
+      perSecond: count / (RATE_OVER_MS / 1000),
+      isSample,
+    };
+  }
+}
+
+/** What of an event is worth a line: its own fields. */
+function factsOf(event: NodeEvent): string {
+  const { eventType, timestamp, id, offset, traceId, context, ...facts } = event;
+  return Object.entries(facts)
+    .filter(([, value]) => value !== null && value !== "" && typeof value !== "object")
+    .map(([name, value]) => `${name} ${value}`)
+    .join(" · ");
+}
+
+function EventDetails({ event }: { event: NodeEvent }) {
+  const name = `${event.context}/${event.id}`;
+  return (
+    <div class="event-details">
+      <Payload of={event} />
+      <p class="row">
+        <a href={href(`console/trace/${event.traceId}`)}>{say("trace")}</a>
+        <a href={href(`console/data/${name}`)}>{say("row", { name })}</a>
+        <a href={href(`console/events/${event.offset}`)}>{say("link")}</a>
+      </p>
+    </div>
+  );
+}
+
+/** By its place in the stream. */
+function OneEvent({ offset }: { offset: string }) {
+  const { data, problem, loading } = usePastEvents(`/events?from=${offset}`, 1);
+  const event = data?.find(found => String(found.offset) === offset);
+  return (
+    <>
+      <p>
+        <a href={href("console/events")}>← {say("back")}</a>
+      </p>
+      {loading && <Loading />}
+      {problem && <Failure problem={problem} />}
+      {data && !event && <Empty>{say("noEvent", { place: offset })}</Empty>}
+      {event && (
+        <article class="card">
+          <h2>{event.eventType}</h2>
+          <EventDetails event={event} />
+        </article>
+      )}
+    </>
+  );
+}
+
+const PAST = 100;
+const PAST_FILTERED = 3000; // places that are searched for the few that are wanted
+
+// Hours, minutes and seconds. Many events have the same.
+let lastClock = { of: "", text: "" };
+function clock(timestamp: string): string {
+  if (lastClock.of !== timestamp) {
+    const time = parseTime(timestamp).toLocaleTimeString(language.value, { hourCycle: "h23" });
+    lastClock = { of: timestamp, text: time };
+  }
+  return lastClock.text;
+}
+
+/** What happened just before. Who may not ask how far the node is begins with an empty list. */
+async function lately(filters: string, signal: AbortSignal): Promise<readonly NodeEvent[]> {
+  const { upTo } = await read<{ upTo: number }>("/actuator/books", signal);
+  const places = filters ? PAST_FILTERED : PAST;
+  const from = Math.max(1, upTo - places);
+  const events = await readPastEvents(`/events?${filters}&from=${from}`.replace("?&", "?"), places * 2, signal);
+  return events.slice(-PAST);
+}
+
+function EventRow({ event, isOpen, onOpen }: { event: NodeEvent; isOpen: boolean; onOpen: (offset: number) => void }) {
+  const name = `${event.context}/${event.id}`;
+  return (
+    <>
+      <tr class={isOpen ? "open" : ""}>
+        <td>{clock(event.timestamp)}</td>
+        <td>
+          <button type="button" class="quiet" aria-expanded={isOpen} onClick={() => onOpen(event.offset)}>
+            {event.eventType}
+          </button>
+        </td>
+        <td>
+          <a href={href(`console/trace/${name}`)}>{name}</a>
+        </td>
+        <td class="facts-line">{factsOf(event)}</td>
+      </tr>
+      {isOpen && (
+        <tr class="open">
+          <td colSpan={4}>
+            <EventDetails event={event} />
+          </td>
+        </tr>
+      )}
+    </>
+  );
+}
+
+/** It stands still while the reader looks at an event, or has paused it. `filters`: "context=drink&type=Made", as the API takes them. */
+function Stream({ filters }: { filters: string }) {
+  const events = useMemo(() => new EventWindow(), []);
+  const [, setTurn] = useState(0);
+  const [state, setState] = useState<StreamState>("connecting");
+  const [opened, setOpened] = useState<number>();
+  const redraw = () => setTurn(turn => turn + 1);
+
+  const receive = (batch: Batch) => {
+    events.add(batch, Date.now());
+    redraw();
+  };
+  useEvents(filters ? `/events?${filters}` : "/events", receive, setState);
+  useEffect(() => {
+    const end = new AbortController();
+    lately(filters, end.signal).then(
+      past => {
+        events.addPast(past);
+        redraw();
+      },
+      () => undefined,
+    );
+    const calm = setInterval(redraw, 2000); // the rate falls while nothing comes
+    return () => {
+      end.abort();
+      clearInterval(calm);
+    };
+  }, []);
+
+  const { events: shown, missed, perSecond, isSample } = events.look(Date.now());
+  const pause = (paused: boolean) => {
+    if (paused) events.pause();
+    else {
+      events.goOn();
+      setOpened(undefined);
+    }
+    redraw();
+  };
+  const open = (offset: number) => {
+    setOpened(opened === offset ? undefined : offset);
+    pause(true);
+  };
+  if (state === "refused") return <p class="empty">{say("refused")}</p>;
+  return (
+    <>
+      <p class="row stream-state">
+        <button type="button" class="main" onClick={() => pause(!events.isPaused)}>
+          {events.isPaused ? (missed > 0 ? say("goOnNew", { count: number(missed) }) : say("goOn")) : say("pause")}
+        </button>
+        <Badge tone={events.isPaused ? "busy" : "good"}>{say(events.isPaused ? "paused" : "live")}</Badge>
+        <span>{say("rate", { count: number(perSecond, perSecond < 10 ? 1 : 0) })}</span>
+        {isSample && <span class="busy">{say("sample")}</span>}
+      </p>
+      {shown.length === 0 ? (
+        <p class="empty">{say(filters ? "emptyFiltered" : "empty")}</p>
+      ) : (
+        <div class="table">
+          <table class="stream">
+            <Head of={[say("time"), say("type"), say("aggregate"), say("facts")]} />
+            <tbody>
+              {shown.map(event => (
+                <EventRow key={event.offset} event={event} isOpen={event.offset === opened} onOpen={open} />
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </>
+  );
+}
+
+const filterNames = ["context", "type", "id"] as const; // as the API calls them
+
+function Choice({ name, label, choices }: { name: "context" | "type"; label: string; choices: readonly string[] }) {
+  const chosen = place.value.query.get(name) ?? "";
+  const all = choices.includes(chosen) || !chosen ? choices : [chosen, ...choices];
+  return (
+    <label>
+      {label}
+      <select value={chosen} onChange={event => setQuery({ [name]: event.currentTarget.value })}>
+        <option value="">{say("all")}</option>
+        {all.map(choice => (
+          <option key={choice} value={choice}>
+            {choice}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+function Filters() {
+  const { data } = useDeclaration();
+  return (
+    <fieldset class="row event-filters">
+      <legend>{say("filters")}</legend>
+      <Choice name="context" label={say("context")} choices={data?.contexts ?? []} />
+      <Choice name="type" label={say("type")} choices={data?.eventTypes ?? []} />
+      <label>
+        {say("number")}
+        <input
+          type="number"
+          min={1}
+          value={place.value.query.get("id") ?? ""}
+          onChange={event => setQuery({ id: event.currentTarget.value })}
+        />
+      </label>
+    </fieldset>
+  );
+}
+
+export default function Events({ rest }: PageProps) {
+  const chosen = filterNames.map(name => [name, place.value.query.get(name) ?? ""]);
+  const filters = new URLSearchParams(chosen.filter(([, value]) => value)).toString();
+  return (
+    <>
+      <h1>{title("events")}</h1>
+      {rest ? (
+        <OneEvent offset={rest} />
+      ) : (
+        <>
+          <Filters />
+          <Stream key={filters} filters={filters} />
+        </>
+      )}
+    </>
+  );
+}

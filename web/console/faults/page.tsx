@@ -1,0 +1,161 @@
+// Breaks the node on purpose: the original experiments as drills, and every kind of fault by hand.
+
+import { useState } from "preact/hooks";
+import { duration, number } from "../../core/format";
+import { useLoaded } from "../../core/live";
+import { request } from "../../core/node";
+import { Act } from "../../parts/act";
+import { useDeclaration } from "../../parts/declared";
+import { Form, type Values } from "../../parts/form";
+import { notify } from "../../parts/notices";
+import { Shown } from "../../parts/shown";
+import { type Column, Table } from "../../parts/table";
+import { Badge } from "../../parts/values";
+import type { ClusterState, Fault, Supervised } from "../answers";
+import { Drills } from "../drills/drills";
+import { say as title } from "../texts";
+import { endsTheNode, fieldsOf, type Group, groups, kinds, type Parts } from "./kinds";
+import { say } from "./texts";
+import "./faults.css";
+
+function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, note }: Fault) {
+  const parts = [
+    delayMaxMs !== undefined && say("delayOf", { from: duration(delayMinMs), to: duration(delayMaxMs) }),
+    byMs !== undefined && say("byOf", { time: duration(byMs) }),
+    rate !== undefined && say("rateOf", { percent: number(rate * 100, 1) }),
+    count !== undefined && say("countOf", { count }),
+    durationMs !== undefined && say("lastsOf", { time: duration(durationMs) }),
+  ];
+  return (
+    <>
+      {parts.filter(Boolean).join(", ")} <small>{note}</small>
+    </>
+  );
+}
+
+/** The faults that somebody has injected: what they strike, how often they did, and how to end them. */
+function ActiveFaults({ faults, onChange }: { faults: readonly Fault[]; onChange: () => void }) {
+  const heal = (path: string) => () => request("DELETE", `/actuator/faults${path}`).finally(onChange);
+  const healOne = ({ id }: Fault) => (
+    <Act onAct={heal(`/${id}`)} done={say("healed")}>
+      {say("heal")}
+    </Act>
+  );
+  const columns: readonly Column<Fault>[] = [
+    { title: say("what"), cell: ({ kind }) => <b>{kind}</b> },
+    { title: say("target"), cell: ({ target }) => <code>{target}</code> },
+    { title: say("details"), cell: Manner },
+    { title: say("fired"), class: "number", cell: ({ fired }) => number(fired) },
+    { title: say("state"), cell: ({ state }) => <Badge tone={state === "on" ? "bad" : "plain"}>{say(state)}</Badge> },
+    { title: say("heal"), cell: healOne },
+  ];
+  return (
+    <section class="card">
+      <h2>{say("active")}</h2>
+      {faults.length === 0 && <p class="good">✓ {say("none")}</p>}
+      {faults.length > 0 && (
+        <>
+          <Table rows={faults} keyOf={({ id }) => id} columns={columns} />
+          <Act kind="main" onAct={heal("")} done={say("healed")}>
+            {say("healAll")}
+          </Act>
+        </>
+      )}
+    </section>
+  );
+}
+
+// "payment/partition-3": the root's own children have no context before them.
+function actorsOf(root: Supervised | undefined): string[] {
+  return (root?.children ?? []).flatMap(({ name, children = [] }) =>
+    children.length > 0 ? children.map(child => `${name}/${child.name}`) : [name],
+  );
+}
+
+function useParts(): Parts {
+  const { data } = useDeclaration();
+  const [root] = useLoaded<Supervised>("/actuator/supervisors");
+  const [cluster] = useLoaded<ClusterState>("/actuator/cluster"); // 404: it stands alone
+  return {
+    contexts: data?.contexts ?? [],
+    actors: actorsOf(root.value.data),
+    nodes: cluster.value.data?.nodes.map(({ node }) => node) ?? [],
+  };
+}
+
+/** Every kind of fault with one sentence and its form. */
+function BreakSomething({ onChange }: { onChange: () => void }) {
+  const parts = useParts();
+  const [chosen, setChosen] = useState("handler.slow");
+  const there = groups.filter(group => group !== "nodes" || parts.nodes.length > 0);
+  const [group, name] = chosen.split(".") as [Group, string];
+  const kind = kinds[group].find(one => one.name === name);
+  const start = async (values: Values) => {
+    await request("POST", "/actuator/faults", { body: { ...values, kind: name } });
+    notify(say("started"));
+    onChange();
+  };
+  if (parts.contexts.length === 0 || !kind) return null;
+  return (
+    <section class="card">
+      <h2>{say("add")}</h2>
+      <div class="break">
+        <div class="kinds">
+          {there.map(of => (
+            <fieldset key={of}>
+              <legend>{say(of)}</legend>
+              {kinds[of].map(one => {
+                const value = `${of}.${one.name}` as const;
+                return (
+                  <label key={value}>
+                    <input type="radio" name="fault" checked={chosen === value} onChange={() => setChosen(value)} />
+                    <span>
+                      <b>{one.name}</b> <small>{say(value as Parameters<typeof say>[0])}</small>
+                    </span>
+                  </label>
+                );
+              })}
+            </fieldset>
+          ))}
+        </div>
+        <Form key={chosen} fields={fieldsOf(group, kind, parts)} send={say("send")} onSend={start}>
+          {endsTheNode(group, name) && (
+            <label class="row bad">
+              <input type="checkbox" required /> {say("sure")}
+            </label>
+          )}
+        </Form>
+      </div>
+    </section>
+  );
+}
+
+function Off() {
+  return (
+    <section class="card">
+      <h2>{say("off")}</h2>
+      <p>{say("offHow")}</p>
+      <pre>crema serve --set faults.enabled=true --set http.managementToken=drill</pre>
+      <p>{say("offThen")}</p>
+    </section>
+  );
+}
+
+export default function Faults() {
+  const [faults, again] = useLoaded<readonly Fault[]>("/actuator/faults", { everyMs: 1000 }); // no event tells of a strike
+  return (
+    <>
+      <h1>{title("faults")}</h1>
+      <p>{say("about")}</p>
+      <Shown of={faults} onRetry={again} missing={<Off />}>
+        {all => (
+          <>
+            <ActiveFaults faults={all} onChange={again} />
+            <Drills />
+            <BreakSomething onChange={again} />
+          </>
+        )}
+      </Shown>
+    </>
+  );
+}

@@ -1,0 +1,254 @@
+// What does not go on: dead letters, open steps, waiting messages and timers, each with why and what to do.
+
+import { useState } from "preact/hooks";
+import { duration, exactTime, parseTime } from "../../core/format";
+import { grouped } from "../../core/grouped";
+import { useLoaded } from "../../core/live";
+import { asProblem, Problem, request } from "../../core/node";
+import { href } from "../../core/router";
+import { Act, Sure } from "../../parts/act";
+import { Shown } from "../../parts/shown";
+import { type Column, Table } from "../../parts/table";
+import { Badge, Payload, Time } from "../../parts/values";
+import type { DeadLetter, Holds, Outbox } from "../answers";
+import { say as title } from "../texts";
+import { contextOf } from "../trace/steps";
+import { say } from "./texts";
+import "./stuck.css";
+
+type Message = Outbox["messages"][number];
+type Hold = Holds["holds"][number];
+
+/** `context`: the one that has to act. */
+function Why({ of, context }: { of: Message | Hold; context: string }) {
+  const words = {
+    "behind another": say("behind"),
+    "on its way": say("onItsWay"),
+    "asker under way": say("askerUnderWay"),
+    "not due": "",
+  };
+  if (of.state === "failing")
+    return (
+      <span class="bad">
+        {say("failing", { tries: of.tries ?? 0, error: of.lastError ?? "" })}
+        {of.nextTryInMs !== undefined && (
+          <>
+            <br />
+            <small>{say("nextTry", { time: duration(of.nextTryInMs) })}</small>
+          </>
+        )}
+      </span>
+    );
+  if (of.state === "context stopped") return <span class="busy">{say("stopped", { context })}</span>;
+  return <>{words[of.state]}</>;
+}
+
+const TraceLink = ({ to }: { to: string }) => <a href={href(`console/trace/${to}`)}>{to}</a>;
+
+const Rest = ({ count }: { count: number }) => (count > 0 ? <p class="empty">{say("more", { count })}</p> : null);
+
+function Lane({ context, messages, onChange }: { context: string; messages: Message[]; onChange: () => void }) {
+  const start = () => request("POST", `/actuator/contexts/${context}/start`, { body: {} }).finally(onChange);
+  const keyOf = ({ from, to, message, since }: Message, i: number) => `${from} ${to} ${message} ${since} ${i}`;
+  const columns: readonly Column<Message>[] = [
+    { title: say("message"), cell: ({ message }) => <code>{message}</code> },
+    { title: say("sender"), cell: ({ from }) => <TraceLink to={from} /> },
+    { title: say("receiver"), cell: ({ to }) => to },
+    { title: say("why"), class: "wraps", cell: message => <Why of={message} context={context} /> },
+    { title: say("since"), cell: ({ since }) => since && <Time at={since} /> },
+  ];
+  const isStopped = messages.some(({ state }) => state === "context stopped");
+  return (
+    <>
+      <div class="row lane">
+        <h3>
+          {context} <Badge tone="busy">{messages.length}</Badge>
+        </h3>
+        {isStopped && (
+          <Act onAct={start} done={say("started", { context })}>
+            {say("start", { context })}
+          </Act>
+        )}
+      </div>
+      <Table rows={messages} keyOf={keyOf} columns={columns} />
+    </>
+  );
+}
+
+function WaitingMessages({ outbox, onChange }: { outbox: Outbox; onChange: () => void }) {
+  const waiting = outbox.messages.filter(({ state }) => state !== "not due");
+  if (waiting.length === 0) return null;
+  return (
+    <section class="card stuck">
+      <h2>{say("outbox")}</h2>
+      <p>{say("outboxAbout")}</p>
+      {[...grouped(waiting, ({ to }) => contextOf(to))].map(([context, messages]) => (
+        <Lane key={context} context={context} messages={messages} onChange={onChange} />
+      ))}
+      <Rest count={outbox.more} />
+    </section>
+  );
+}
+
+function OpenHolds({ holds, more }: Holds) {
+  if (holds.length === 0) return null;
+  const step = ({ aggregate, undo }: Hold) => (
+    <>
+      <TraceLink to={aggregate} /> {undo && <small>{say("undoneBy", { undo })}</small>}
+    </>
+  );
+  const columns: readonly Column<Hold>[] = [
+    { title: say("step"), cell: step },
+    { title: say("asker"), cell: ({ asker }) => asker && <TraceLink to={asker} /> },
+    { title: say("why"), class: "wraps", cell: hold => <Why of={hold} context={contextOf(hold.aggregate)} /> },
+    { title: say("since"), cell: ({ since }) => <Time at={since} /> },
+  ];
+  return (
+    <section class="card stuck">
+      <h2>{say("holds")}</h2>
+      <p>{say("holdsAbout")}</p>
+      <Table rows={holds} keyOf={({ aggregate, since }) => `${aggregate} ${since}`} columns={columns} />
+      <Rest count={more} />
+    </section>
+  );
+}
+
+function Timers({ outbox }: { outbox: Outbox }) {
+  const timers = outbox.messages.filter(({ state }) => state === "not due");
+  if (timers.length === 0) return null;
+  return (
+    <section class="card stuck">
+      <h2>{say("timers")}</h2>
+      <p>{say("timersAbout")}</p>
+      <ul>
+        {timers.map((timer, i) => (
+          <li key={`${timer.to} ${timer.dueAt} ${i}`}>
+            <code>{timer.message}</code> → <TraceLink to={timer.to} />, {say("due")}{" "}
+            {timer.dueAt && exactTime(parseTime(timer.dueAt))}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+/** Does it to each, one after the other, whatever becomes of the others. Throws with how many were refused, and why the first was. */
+async function toEach(letters: readonly DeadLetter[], act: (id: number) => Promise<unknown>): Promise<void> {
+  const refusals: string[] = [];
+  for (const { id } of letters) {
+    try {
+      await act(id);
+    } catch (why) {
+      refusals.push(asProblem(why).message);
+    }
+  }
+  const [first] = refusals;
+  if (first !== undefined)
+    throw new Problem(409, say("someFailed", { failed: refusals.length, count: letters.length, why: first }));
+}
+
+const replay = (id: number) => request("POST", `/actuator/deadletters/${id}/replay`, { body: {} });
+const drop = (id: number) => request("DELETE", `/actuator/deadletters/${id}`);
+
+const Letter = ({ message, state, reason, fields, traceId }: DeadLetter) => (
+  <details>
+    <summary>
+      <code>{message}</code> {state === "given up" && <Badge>{say("givenUp")}</Badge>}
+    </summary>
+    {reason && <p>{reason}</p>}
+    <Payload of={fields} />
+    <a href={href(`console/trace/${traceId}`)}>{say("trace")}</a>
+  </details>
+);
+
+/** Messages whose handlers failed too often: one or many are sent again, or dropped. */
+function DeadLetters({ letters, onChange }: { letters: readonly DeadLetter[]; onChange: () => void }) {
+  const [chosen, setChosen] = useState<ReadonlySet<number>>(new Set());
+  const there = letters.filter(({ id }) => chosen.has(id));
+  const replayable = there.filter(({ state }) => state === "replayable");
+  const act = (which: readonly DeadLetter[], what: (id: number) => Promise<unknown>) => () =>
+    toEach(which, what).finally(onChange);
+  const checkbox = (which: readonly DeadLetter[], label: string) => {
+    const ids = which.map(({ id }) => id);
+    const choose = (isChosen: boolean) =>
+      setChosen(before => new Set(isChosen ? [...before, ...ids] : [...before].filter(id => !ids.includes(id))));
+    const checked = ids.every(id => chosen.has(id));
+    return (
+      <input
+        type="checkbox"
+        checked={checked}
+        aria-label={label}
+        onChange={event => choose(event.currentTarget.checked)}
+      />
+    );
+  };
+  const columns: readonly Column<DeadLetter>[] = [
+    {
+      title: checkbox(letters, say("chooseAll")),
+      cell: letter => checkbox([letter], say("choose", { name: `${letter.message} ${letter.id}` })),
+    },
+    { title: say("message"), cell: Letter },
+    { title: say("receiver"), cell: ({ context, aggregate }) => <TraceLink to={`${context}/${aggregate}`} /> },
+    { title: say("why"), class: "wraps", cell: ({ error }) => error },
+    { title: say("tries"), class: "number", cell: ({ attempts }) => attempts },
+    { title: say("since"), cell: ({ at }) => <Time at={at} /> },
+  ];
+  return (
+    <section class="card stuck">
+      <h2>
+        {say("letters")} <Badge tone="bad">{letters.length}</Badge>
+      </h2>
+      <p>{say("lettersAbout")}</p>
+      <Table rows={letters} keyOf={({ id }) => id} columns={columns} />
+      <p class="row">
+        <Act kind="main" disabled={replayable.length === 0} onAct={act(replayable, replay)} done={say("replayed")}>
+          {say("replay", { count: replayable.length })}
+        </Act>
+        {there.length > 0 && (
+          <Sure question={say("dropSure", { count: there.length })} onAct={act(there, drop)} done={say("dropped")}>
+            {say("drop", { count: there.length })}
+          </Sure>
+        )}
+      </p>
+    </section>
+  );
+}
+
+const often = { everyMs: 2000 }; // no event tells of what does not happen
+
+export default function Stuck() {
+  const [letters, readLetters] = useLoaded<readonly DeadLetter[]>("/actuator/deadletters", often);
+  const [holds, readHolds] = useLoaded<Holds>("/actuator/holds", often);
+  const [outbox, readOutbox] = useLoaded<Outbox>("/actuator/outbox", often);
+  const waits = outbox.value.data?.messages ?? [];
+  const isFine =
+    letters.value.data?.length === 0 &&
+    holds.value.data?.holds.length === 0 &&
+    outbox.value.data !== undefined &&
+    waits.every(({ state }) => state === "not due");
+  return (
+    <>
+      <h1>{title("stuck")}</h1>
+      {isFine && (
+        <div class="card fine">
+          <p class="good">✓ {say("fine")}</p>
+          <p>{say(waits.length > 0 ? "onlyTimers" : "fineMore")}</p>
+        </div>
+      )}
+      <Shown of={letters} onRetry={readLetters}>
+        {all => all.length > 0 && <DeadLetters letters={all} onChange={readLetters} />}
+      </Shown>
+      <Shown of={holds} onRetry={readHolds}>
+        {all => <OpenHolds {...all} />}
+      </Shown>
+      <Shown of={outbox} onRetry={readOutbox}>
+        {all => (
+          <>
+            <WaitingMessages outbox={all} onChange={readOutbox} />
+            <Timers outbox={all} />
+          </>
+        )}
+      </Shown>
+    </>
+  );
+}

@@ -1,0 +1,219 @@
+// The supervision tree as it lives: who runs, who failed, who waits to be started again. Restarts are told as they happen.
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { duration, number } from "../../core/format";
+import { useLoaded } from "../../core/live";
+import { href } from "../../core/router";
+import { Shown } from "../../parts/shown";
+import { Badge, Time, type Tone } from "../../parts/values";
+import type { FailingUndo, Supervised } from "../answers";
+import { say as title } from "../texts";
+import { say } from "./texts";
+import "./supervision.css";
+
+interface Change {
+  readonly at: Date;
+  /** "payment/partition-3". */
+  readonly who: string;
+  readonly what: "restarted" | "stopped" | "started";
+  /** How often since the last look. */
+  readonly times: number;
+  readonly why: string;
+}
+
+/** All actors below the root, by their paths. */
+const descendants = ({ children = [] }: Supervised, path = ""): [string, Supervised][] =>
+  children.flatMap(child => [[path + child.name, child], ...descendants(child, `${path}${child.name}/`)]);
+
+const isOn = ({ state, running }: Supervised) => running !== false && state !== "stopped";
+
+function changeOf(who: string, before: Supervised, after: Supervised, at: Date): Change | undefined {
+  const why = after.lastFailure ?? "";
+  if (isOn(before) !== isOn(after)) return { at, who, what: isOn(after) ? "started" : "stopped", times: 1, why: "" };
+  const times = (after.restarts ?? 0) - (before.restarts ?? 0);
+  return times > 0 ? { at, who, what: "restarted", times, why } : undefined;
+}
+
+/**
+ * What changed between two looks at the tree. A restart takes milliseconds: it is seen by the count, not by the state. The parts of a
+ * context that is switched come and go with it, and are not told one by one.
+ */
+export function changesBetween(before: Supervised, after: Supervised, at: Date): readonly Change[] {
+  const then = new Map(descendants(before));
+  return descendants(after).flatMap(([who, now]) => {
+    const known = then.get(who);
+    const change = known && changeOf(who, known, now, at);
+    const isSwitchedWithItsContext = change && change.what !== "restarted" && who.includes("/");
+    return change && !isSwitchedWithItsContext ? [change] : [];
+  });
+}
+
+const LOOK_MS = 1000;
+const CHANGES_MAX = 50;
+
+type State = NonNullable<Supervised["state"]>;
+const tones: Readonly<Record<State, Tone>> = { running: "good", restarting: "busy", stopped: "plain" };
+const signs: Readonly<Record<State, string>> = { running: "", restarting: "↻", stopped: "■" };
+
+const stateOf = ({ state = "running", running }: Supervised): State => (running === false ? "stopped" : state);
+
+function factsOf(one: Supervised): string[] {
+  const facts: string[] = [];
+  if (one.backoffMs) facts.push(say("startsIn", { time: duration(one.backoffMs) }));
+  if (one.awake !== undefined) facts.push(say("active", { count: number(one.awake) }));
+  if (one.mailbox) facts.push(say("waiting", { count: number(one.mailbox) }));
+  const restarts = Math.max(one.restarts ?? 0, one.entityAndChildRestarts ?? 0);
+  if (restarts > 0) facts.push(say("restarts", { count: number(restarts) }));
+  return facts;
+}
+
+/** How near a supervisor is to giving up. */
+function Intensity({ of }: { of: Supervised }) {
+  const { intensity = 0, restartsInPeriod = 0, periodMs = 0 } = of;
+  const text = say("lately", { count: restartsInPeriod, most: intensity, time: duration(periodMs) });
+  return (
+    <span class={`intensity ${restartsInPeriod > intensity / 2 ? "bad" : restartsInPeriod > 0 ? "busy" : "muted"}`}>
+      <meter min={0} max={intensity} value={restartsInPeriod} aria-label={text} />
+      {text}
+    </span>
+  );
+}
+
+/** One of many alike, as small as its number. */
+function Cell({ one, justRestarted }: { one: Supervised; justRestarted: boolean }) {
+  const state = stateOf(one);
+  const about = [one.name, say(state), ...factsOf(one)].join(", ");
+  return (
+    <li class={`cell ${state} ${one.restarts ? "failed" : ""} ${justRestarted ? "flash" : ""}`} title={about}>
+      <span aria-hidden="true">{signs[state] || number(one.awake ?? 0)}</span>
+      <span class="unseen">{about}</span>
+    </li>
+  );
+}
+
+function Child({ one }: { one: Supervised }) {
+  const state = stateOf(one);
+  return (
+    <li class="child">
+      <span class={`dot ${state}`} aria-hidden="true" />
+      {one.name} {state !== "running" && <Badge tone={tones[state]}>{say(state)}</Badge>}{" "}
+      <small>{factsOf(one).join(" · ")}</small>
+      {one.lastFailure && <small class="busy"> {say("lastFailure", { why: one.lastFailure })}</small>}
+    </li>
+  );
+}
+
+function Undo({ undo }: { undo: FailingUndo }) {
+  return (
+    <li class="child bad">
+      ! <a href={href(`console/trace/${undo.aggregate}`)}>{undo.aggregate}</a>{" "}
+      {say("undoFails", { undo: undo.undo, count: number(undo.tries), why: undo.lastError })}
+      {undo.nextTryInMs !== undefined && ` · ${say("nextTry", { time: duration(undo.nextTryInMs) })}`}
+    </li>
+  );
+}
+
+function Branch({ one, justRestarted }: { one: Supervised; justRestarted: ReadonlySet<string> }) {
+  const children = one.children ?? [];
+  const partitions = children.filter(child => child.name.startsWith("partition-"));
+  const byNumber = partitions.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const others = children.filter(child => !partitions.includes(child));
+  const failed = byNumber.filter(child => child.lastFailure);
+  const state = stateOf(one);
+  return (
+    <li class={`branch ${state}`}>
+      <div class="row">
+        <span class={`dot ${state}`} aria-hidden="true" />
+        <strong>{one.name}</strong>
+        <Badge tone={tones[state]}>{say(state)}</Badge>
+        <small>{factsOf(one).join(" · ")}</small>
+        {one.strategy && <Intensity of={one} />}
+      </div>
+      {byNumber.length > 0 && (
+        <ul class="cells" aria-label={say("partitions", { name: one.name })}>
+          {byNumber.map(child => (
+            <Cell key={child.name} one={child} justRestarted={justRestarted.has(`${one.name}/${child.name}`)} />
+          ))}
+        </ul>
+      )}
+      {(others.length > 0 || failed.length > 0 || one.undos) && (
+        <ul class="children">
+          {[...others, ...failed].map(child => (
+            <Child key={child.name} one={child} />
+          ))}
+          {one.undos?.map(undo => (
+            <Undo key={undo.aggregate + undo.undo} undo={undo} />
+          ))}
+        </ul>
+      )}
+    </li>
+  );
+}
+
+function Changes({ all }: { all: readonly Change[] }) {
+  return (
+    <section aria-label={say("lastChanges")}>
+      <h2>{say("lastChanges")}</h2>
+      {all.length === 0 && (
+        <p class="muted">
+          {say("noChanges")} <a href={href("console/faults")}>{say("letFail")}</a>
+        </p>
+      )}
+      <ol class="changes" aria-live="polite">
+        {all.map(({ at, who, what, times, why }) => (
+          <li key={`${at.getTime()} ${who}`} class="arrives">
+            <Time at={at.toISOString()} /> <strong>{who}</strong> {say(`was_${what}`)}
+            {times > 1 && ` ${say("times", { count: number(times) })}`}
+            {why && <small> {why}</small>}
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+/** What changed since the page was opened, the newest first. */
+function useChanges(tree: Supervised | undefined): readonly Change[] {
+  const [changes, setChanges] = useState<readonly Change[]>([]);
+  const before = useRef<Supervised | undefined>(undefined);
+  useEffect(() => {
+    const fresh = before.current && tree ? changesBetween(before.current, tree, new Date()) : [];
+    before.current = tree ?? before.current;
+    if (fresh.length > 0) setChanges(old => [...fresh, ...old].slice(0, CHANGES_MAX));
+  }, [tree]);
+  return changes;
+}
+
+export default function Supervision() {
+  const [tree, again] = useLoaded<Supervised>("/actuator/supervisors", { everyMs: LOOK_MS });
+  const changes = useChanges(tree.value.data);
+  const now = Date.now();
+  const justRestarted = new Set(changes.filter(({ at }) => now - at.getTime() < 2 * LOOK_MS).map(({ who }) => who));
+  return (
+    <>
+      <h1>{title("supervision")}</h1>
+      <p class="muted">{say("about")}</p>
+      <Shown of={tree} onRetry={again}>
+        {root => (
+          <div class="split supervision">
+            <ul>
+              <li class="branch">
+                <div class="row">
+                  <span class="dot running" aria-hidden="true" />
+                  <strong>{root.name}</strong>
+                  <Intensity of={root} />
+                </div>
+                <ul>
+                  {root.children?.map(child => (
+                    <Branch key={child.name} one={child} justRestarted={justRestarted} />
+                  ))}
+                </ul>
+              </li>
+            </ul>
+            <Changes all={changes} />
+          </div>
+        )}
+      </Shown>
+    </>
+  );
+}

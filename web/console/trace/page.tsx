@@ -1,0 +1,246 @@
+// What happened to an order, or in a trace: found by a number, an id, or what a customer knows.
+
+import { useEffect, useState } from "preact/hooks";
+import type { Collection, Declaration, FieldType } from "../../core/declaration";
+import { duration } from "../../core/format";
+import { useLoaded } from "../../core/live";
+import { read } from "../../core/node";
+import { go, href, place } from "../../core/router";
+import { type AnyRow, numbered, rowsOf } from "../../core/rows";
+import type { PageProps } from "../../pages";
+import { useDeclaration } from "../../parts/declared";
+import { Empty, Failure, Loading, Shown } from "../../parts/shown";
+import { Badge, Time } from "../../parts/values";
+import type { Info, Spans } from "../answers";
+import { say as title } from "../texts";
+import { Conversation, SpanTable, useSpans } from "./conversation";
+import { contextOf, numberOf, type Step, type Tree, withAllThatFollowed } from "./steps";
+import { say } from "./texts";
+import "./trace.css";
+
+interface Found {
+  readonly collection: Collection;
+  readonly rows: readonly AnyRow[];
+}
+
+const SHOWN = 5;
+
+/** Where a search leads: straight to what it names, or to the finders. */
+export function wayOf(text: string): string {
+  const wanted = text.trim().replace(/^\//, "");
+  const isNamed = /^[0-9a-f]{32}$/.test(wanted) || /^[\w-]+\/\d+$/.test(wanted);
+  return isNamed ? `console/trace/${wanted}` : `console/trace?find=${encodeURIComponent(wanted)}`;
+}
+
+function Search() {
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const wanted = new FormData(event.currentTarget as HTMLFormElement).get("wanted");
+    if (wanted) go(wayOf(String(wanted)));
+  };
+  return (
+    <search>
+      <form class="search" onSubmit={submit}>
+        <label for="wanted">{say("searchLabel")}</label>
+        <span class="row">
+          <input
+            id="wanted"
+            name="wanted"
+            type="search"
+            required
+            placeholder={say("example")}
+            defaultValue={place.value.query.get("find") ?? ""}
+            autocomplete="off"
+          />
+          <button type="submit" class="main">
+            {say("find")}
+          </button>
+        </span>
+      </form>
+    </search>
+  );
+}
+
+const takes = (field: FieldType, text: string) =>
+  field.kind === "number" ? /^\d+$/.test(text) : field.kind === "text" || field.kind === "phone";
+
+/** Every finder that asks for one value of this kind, and the numbers of rows. */
+async function findAll({ collections }: Declaration, wanted: string, signal: AbortSignal): Promise<readonly Found[]> {
+  const value = encodeURIComponent(wanted);
+  const look = async (collection: Collection): Promise<Found> => {
+    const finders = collection.finders.filter(
+      ({ fields: [first, second] }) => first !== undefined && second === undefined && takes(first, wanted),
+    );
+    const path = `/${collection.name}`;
+    const asked = finders.map(({ name, fields }) =>
+      read(`${path}/search/${name}?${fields[0]?.name}=${value}&size=${SHOWN}&sort=id,desc`, signal).then(
+        rowsOf<AnyRow>,
+      ),
+    );
+    if (/^\d+$/.test(wanted)) asked.push(read<AnyRow>(`${path}/${wanted}`, signal).then(row => [numbered(row)]));
+    const answers = await Promise.all(asked.map(rows => rows.catch(() => [])));
+    return { collection, rows: [...new Map(answers.flat().map(row => [row.id, row])).values()] };
+  };
+  const found = await Promise.all(collections.filter(({ hasHistory }) => hasHistory).map(look));
+  return found.filter(({ rows }) => rows.length > 0);
+}
+
+const summaryOf = (row: AnyRow, { fields }: Collection) =>
+  fields
+    .map(({ name }) => row[name])
+    .filter(value => value !== null && value !== undefined && value !== "")
+    .slice(0, 6)
+    .join(" · ");
+
+function Finds({ wanted }: { wanted: string }) {
+  const { data: declaration } = useDeclaration();
+  const [found, setFound] = useState<readonly Found[]>();
+  useEffect(() => {
+    if (!declaration) return;
+    const end = new AbortController();
+    setFound(undefined);
+    findAll(declaration, wanted, end.signal).then(all => end.signal.aborted || setFound(all));
+    return () => end.abort();
+  }, [declaration, wanted]);
+
+  if (!found) return <Loading />;
+  if (found.length === 0) return <p class="empty">{say("nothingFound", { wanted })}</p>;
+  return (
+    <>
+      <h2>{say("found", { wanted })}</h2>
+      <ul class="cards">
+        {found.map(({ collection, rows }) => (
+          <li key={collection.name} class="card">
+            <h3>{collection.name}</h3>
+            <ul>
+              {rows.map(row => (
+                <li key={row.id}>
+                  <a href={href(`console/trace/${collection.name}/${row.id}`)}>
+                    {collection.singular} {row.id}
+                  </a>{" "}
+                  <small>{summaryOf(row, collection)}</small>
+                </li>
+              ))}
+            </ul>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+const has = (root: Step, what: (step: Step) => boolean) => withAllThatFollowed(root, "").some(({ step }) => what(step));
+
+/** `only`: the id of the one trace that is wanted. */
+function Conversations({
+  collection,
+  number,
+  only,
+}: {
+  collection: string;
+  number: string;
+  only?: string | undefined;
+}) {
+  const [isUnderWay, setUnderWay] = useState(false);
+  // No event tells that a message waits, or that a notification was delivered.
+  const [tree, again] = useLoaded<Tree>(`/${collection}/${number}/trace`, {
+    after: {},
+    ...(isUnderWay && { everyMs: 1000 }),
+  });
+  const { data } = tree.value;
+  useEffect(() => setUnderWay(data?.steps.some(root => has(root, step => step.state === "waiting")) ?? false), [data]);
+  return (
+    <Shown of={tree} onRetry={again}>
+      {({ steps, complete, startedAt }) => (
+        <>
+          {!complete && <p class="empty">{say("incomplete")}</p>}
+          {steps.map((root, i) => {
+            if (only && !has(root, step => step.traceId === only)) return null;
+            const isOpen = i === 0 || only !== undefined;
+            return <Conversation key={root.sequence ?? i} place={String(i)} {...{ root, startedAt, isOpen }} />;
+          })}
+        </>
+      )}
+    </Shown>
+  );
+}
+
+/** `name`: "order/11" or "orders/11". */
+function OfAggregate({ name, only }: { name: string; only?: string | undefined }) {
+  const [info, again] = useLoaded<Info>("/actuator/info");
+  const context = contextOf(name);
+  return (
+    <Shown of={info} onRetry={again}>
+      {({ collections }) => {
+        const found = Object.entries(collections).find(pair => pair.includes(context));
+        if (!found)
+          return <Empty>{say("noContext", { name: context, all: Object.keys(collections).join(", ") })}</Empty>;
+        return <Conversations collection={found[1]} number={numberOf(name)} only={only} />;
+      }}
+    </Shown>
+  );
+}
+
+// What happened is in the journal, by aggregates. The spans tell which one took part.
+function OfTrace({ id }: { id: string }) {
+  const { data, problem, loading } = useSpans(id).value;
+  if (loading) return <Loading />;
+  if (problem?.status === 404) return <Empty>{say("gone")}</Empty>;
+  if (!data) return problem ? <Failure problem={problem} /> : null;
+  const first = data.spans.find(span => span.kind === "commit" && span.aggregate)?.aggregate;
+  return first ? <OfAggregate name={first} only={id} /> : <SpanTable traceId={id} />;
+}
+
+function Recent() {
+  const [spans, again] = useLoaded<Spans>("/actuator/traces", { after: {} });
+  return (
+    <Shown of={spans} onRetry={again}>
+      {data => {
+        const requests = data.spans.filter(span => span.kind === "request").slice(0, 20);
+        if (requests.length === 0) return <Empty>{say("recentEmpty")}</Empty>;
+        return (
+          <div class="table">
+            <table class="recent">
+              <caption>{say("recent")}</caption>
+              <tbody>
+                {requests.map(({ spanId, traceId, name, note, failed, startUs, durationUs }) => (
+                  <tr key={spanId}>
+                    <td>
+                      <a href={href(`console/trace/${traceId}`)}>{name}</a>
+                    </td>
+                    <td>
+                      <Badge tone={failed ? "bad" : "good"}>{note?.replace("status=", "") ?? "–"}</Badge>
+                    </td>
+                    <td class="number">{duration(durationUs / 1000)}</td>
+                    <td>
+                      <Time at={new Date(startUs / 1000).toISOString()} />
+                    </td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </div>
+        );
+      }}
+    </Shown>
+  );
+}
+
+function Wanted({ name }: { name: string }) {
+  const found = place.value.query.get("find");
+  if (/^[0-9a-f]{32}$/.test(name)) return <OfTrace id={name} />;
+  if (name) return <OfAggregate name={name} />;
+  return found ? <Finds wanted={found} /> : <Recent />;
+}
+
+export default function Trace({ rest }: PageProps) {
+  return (
+    <>
+      <h1>
+        {title("trace")} {rest && <code>{rest}</code>}
+      </h1>
+      <Search />
+      <Wanted name={rest} />
+    </>
+  );
+}

@@ -1,0 +1,15 @@
+// Where the pages are served, and what the node has written into the page about its system.
+
+const isInBrowser = typeof document !== "undefined"; // unit tests have no document
+const written: DOMStringMap = isInBrowser ? document.documentElement.dataset : {};
+
+/** "" or "/cafeteria": what stands before every path of the node. */
+export const prefix = isInBrowser ? new URL("..", import.meta.url).pathname.replace(/\/$/, "") : "";
+
+export const systemName = written.system ?? "";
+
+/** The setting shop.currency. Empty: there is none. */
+export const nodeCurrency = written.currency ?? "";
+
+/** Days and months begin when they do where the shop is, wherever the reader is. */
+export const shopZone = written.timeZone || "UTC";

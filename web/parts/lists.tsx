@@ -1,0 +1,190 @@
+// Long lists, newest rows first: the newest page is kept up to date, older pages are read as somebody scrolls down to them.
+
+import { type Signal, signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { NodeEvent } from "../core/events";
+import { type Loaded, type Options, useLoaded } from "../core/live";
+import { read, withQuery } from "../core/node";
+import { type Numbered, rowsOf } from "../core/rows";
+import { hasRole } from "../core/session";
+import { Act } from "./act";
+import { Empty, Shown } from "./shown";
+import { say } from "./texts";
+
+const PAGE_SIZE = 50;
+
+/**
+ * What is known once the newest page was read again. Older rows stay while nothing is missing in between. So do those that were put in
+ * ahead of the node's answer, until it has them, too.
+ */
+export function withNewest<T extends Numbered>(
+  known: readonly T[],
+  newest: readonly T[],
+  ahead: ReadonlySet<number> = new Set(),
+  size = PAGE_SIZE,
+): readonly T[] {
+  const top = newest[0]?.id ?? 0;
+  const bottom = newest.at(-1)?.id ?? 0;
+  const waiting = known.filter(({ id }) => id > top && ahead.has(id));
+  const joins = newest.length < size || known.some(({ id }) => id >= bottom && id <= top);
+  return [...waiting, ...newest, ...(joins ? known.filter(({ id }) => id < bottom) : [])];
+}
+
+export interface Rows<T> {
+  readonly rows: readonly T[];
+  /** The newest page: whether it loads or failed. */
+  readonly newest: Signal<Loaded<unknown>>;
+  readonly isComplete: boolean;
+  readonly readMore: () => Promise<void>;
+  /** Shows a row as it is now, before the node tells of it. */
+  readonly put: (row: T) => void;
+  readonly reload: () => void;
+}
+
+/** The rows of a collection or finder; `path` undefined: none yet. */
+export function useRows<T extends Numbered>(path: string | undefined, options: Options = {}): Rows<T> {
+  const pages = path && withQuery(path, `sort=id,desc&size=${PAGE_SIZE}`);
+  const [newest, reload] = useLoaded<unknown>(pages, options);
+  const known = useMemo(() => signal<readonly T[]>([]), [path]);
+  const oldest = useMemo(() => signal<number | undefined>(undefined), [path]);
+  const ahead = useRef<ReadonlySet<number>>(new Set());
+  const { data } = newest.value;
+
+  // Before it is painted: nobody sees an empty list in between.
+  useLayoutEffect(() => {
+    if (data === undefined) return;
+    const rows = rowsOf<T>(data);
+    ahead.current = new Set([...ahead.current].filter(id => !rows.some(row => row.id === id)));
+    known.value = withNewest(known.peek(), rows, ahead.current);
+    if (rows.length < PAGE_SIZE) oldest.value = rows.at(-1)?.id;
+  }, [data, known, oldest]);
+
+  const readMore = async () => {
+    const before = known.peek();
+    const page = rowsOf<T>(await read(`${pages}&page=${Math.floor(before.length / PAGE_SIZE)}`));
+    const last = known.peek().at(-1)?.id ?? Number.POSITIVE_INFINITY;
+    known.value = [...known.peek(), ...page.filter(row => row.id < last)];
+    if (page.length < PAGE_SIZE) oldest.value = known.peek().at(-1)?.id;
+  };
+  const put = (row: T) => {
+    const others = known.peek().filter(({ id }) => id !== row.id);
+    if (others.length === known.peek().length) ahead.current = new Set([...ahead.current, row.id]);
+    known.value = [...others, row].sort((a, b) => b.id - a.id);
+  };
+  const rows = known.value;
+  return { rows, newest, isComplete: rows.at(-1)?.id === oldest.value, readMore, put, reload };
+}
+
+/** How it is now: a browser that was busy tells of several changes at once, the oldest first. */
+export const isInView = (changes: readonly Pick<IntersectionObserverEntry, "isIntersecting">[]) =>
+  changes.at(-1)?.isIntersecting === true;
+
+/** Stands below the rows: reads more as soon as it is seen, or when it is pressed. */
+function More({ of }: { of: Pick<Rows<unknown>, "rows" | "isComplete" | "readMore"> }) {
+  const place = useRef<HTMLParagraphElement>(null);
+  const { length } = of.rows;
+  const latest = useRef(of);
+  latest.current = of;
+  useEffect(() => {
+    if (!place.current) return;
+    const seen = new IntersectionObserver(changes => {
+      if (!isInView(changes)) return;
+      seen.disconnect();
+      latest.current.readMore().catch(() => undefined); // the button is still there
+    });
+    seen.observe(place.current);
+    return () => seen.disconnect();
+  }, [length, of.isComplete]);
+  if (of.isComplete || length === 0) return null;
+  return (
+    <p ref={place}>
+      <Act onAct={of.readMore}>{say("more")}</Act>
+    </p>
+  );
+}
+
+const READ_AGAIN_MS = 3000;
+
+interface Follow<T> {
+  /** Events that may change the rows. */
+  readonly when: (event: NodeEvent) => boolean;
+  /** Where a row is that is not done yet: "/orders/12". */
+  readonly underWay: (row: T) => string | undefined;
+}
+
+/**
+ * Who may not read all events follows those of the newest row that is under way. They do not tell what other contexts make of it, so the
+ * rows are also read again now and then, until nothing is under way.
+ */
+function optionsOf<T>({ when }: Follow<T>, open: string | undefined): Omit<Options, "read"> {
+  if (hasRole("manager")) return { after: { when } };
+  return open ? { after: { stream: `${open}/events` }, everyMs: READ_AGAIN_MS } : {};
+}
+
+function useOpen<T>({ underWay }: Follow<T>, rows: readonly T[], setOpen: (path: string | undefined) => void): void {
+  const open = rows.map(underWay).find(path => path !== undefined);
+  useEffect(() => setOpen(open), [open]);
+}
+
+/** A person's own rows, kept up to date also for who may not read all that happens. */
+export function useOwnRows<T extends Numbered>(path: string | undefined, follow: Follow<T>): Rows<T> {
+  const [open, setOpen] = useState<string>();
+  const all = useRows<T>(path, optionsOf(follow, open));
+  useOpen(follow, all.rows, setOpen);
+  return all;
+}
+
+/** One of them: "/wallets/12". */
+export function useOwnRow<T>(path: string, follow: Follow<T>): [Signal<Loaded<T>>, () => void] {
+  const [open, setOpen] = useState<string>();
+  const [loaded, readAgain] = useLoaded<T>(path, optionsOf(follow, open));
+  const { data } = loaded.value;
+  useOpen(follow, data === undefined ? [] : [data], setOpen);
+  return [loaded, readAgain];
+}
+
+interface ListProps<T> {
+  readonly of: Rows<T>;
+  /** Shown where there are no rows. */
+  readonly empty: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** `children` once there are rows, and the way to more of them. */
+export function List<T>({ of, empty, children }: ListProps<T>) {
+  const list = (
+    <>
+      {children}
+      <More of={of} />
+    </>
+  );
+  return (
+    <Shown of={of.newest} onRetry={of.reload}>
+      {() => (of.rows.length === 0 ? empty : list)}
+    </Shown>
+  );
+}
+
+interface CardsProps<T> {
+  readonly of: Rows<T>;
+  /** Said where there are no rows. */
+  readonly empty: string;
+  /** A link to where the first row is made. */
+  readonly next?: ComponentChildren;
+  readonly children: (row: T) => ComponentChildren;
+}
+
+export function Cards<T extends Numbered>({ of, empty, next, children }: CardsProps<T>) {
+  return (
+    <List of={of} empty={<Empty>{next ? [empty, " ", next] : empty}</Empty>}>
+      <ul class="cards">
+        {of.rows.map(row => (
+          <li key={row.id} class="card arrives">
+            {children(row)}
+          </li>
+        ))}
+      </ul>
+    </List>
+  );
+}

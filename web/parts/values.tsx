@@ -1,0 +1,74 @@
+// How values are shown: a state, a moment, a payload, a command, and several of them by name.
+
+import { signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { exactTime, parseTime, timeAgo } from "../core/format";
+import { say } from "./texts";
+
+export type Tone = "good" | "busy" | "bad" | "plain";
+
+/** A state in one word, with a colour that is never the only sign of it. */
+export function Badge({ tone = "plain", children }: { tone?: Tone; children: string | number }) {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+const now = signal(new Date());
+const go = () => {
+  if (!document.hidden) now.value = new Date();
+};
+if (typeof document !== "undefined") setInterval(go, 10_000);
+
+/** A moment as "3 minutes ago", with the exact time on hover. All of them go on together, once in a while. */
+export function Time({ at }: { at: string }) {
+  const moment = parseTime(at);
+  if (Number.isNaN(moment.getTime())) return <>{at}</>;
+  const isNewer = moment > now.value; // than the clock of all times, which goes on in steps
+  return (
+    <time dateTime={moment.toISOString()} title={exactTime(moment)}>
+      {timeAgo(moment, isNewer ? moment : now.value)}
+    </time>
+  );
+}
+
+/** What a message, an event or a row holds, as the API writes it. */
+export function Payload({ of }: { of: unknown }) {
+  return <pre class="payload">{JSON.stringify(of, (key, value) => (key === "_links" ? undefined : value), 2)}</pre>;
+}
+
+/** A command for somebody's terminal, and a button that copies it. */
+export function Copied({ text }: { text: string }) {
+  const [isCopied, setCopied] = useState(false);
+  const copy = async () => {
+    await navigator.clipboard.writeText(text);
+    setCopied(true);
+  };
+  return (
+    <span class="row">
+      <code>{text}</code>
+      {/* Browsers have no clipboard for pages that came without TLS from another machine. */}
+      {navigator.clipboard && (
+        <button type="button" class="quiet" onClick={copy}>
+          {say(isCopied ? "copied" : "copy")}
+        </button>
+      )}
+    </span>
+  );
+}
+
+export type Fact = readonly [name: string, value: ComponentChildren];
+
+/** Values by their names. One without a value is left out. */
+export function Facts({ of, class: kind }: { of: readonly Fact[]; class?: string }) {
+  const known = of.filter(([, value]) => value);
+  return (
+    <dl class={kind}>
+      {known.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
