@@ -321,7 +321,7 @@ json node::outbox(std::optional<std::uint16_t> context) const {
 
 void node::switch_context(std::string_view name, bool running, done_handler done) {
   if (const auto* c = system().find_context(name))
-    return send_to(root_, context_switch{c->index, {running, [tell = std::move(done)] { tell(std::nullopt); }}});
+    return send_to(root_, context_switch{c->index, running, [tell = std::move(done)] { tell(std::nullopt); }});
   std::vector<std::string_view> known;
   for (const auto& c : system().contexts) known.push_back(c.name);
   const auto near = nearest(name, known);

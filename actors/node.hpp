@@ -14,13 +14,12 @@
 #include <set>
 #include <string>
 
-#include "actors/backups.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
-#include "actors/stored_queries.hpp"
+#include "actors/store_readers.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "behaviors/core/front_door.hpp"
@@ -56,7 +55,7 @@ struct node_dependencies {
   reference_data::reader read_references;
   std::function<void(const message_batch&)> send_to_shard;  ///< to its leader; what is lost is sent again
   const storage::homes* homes = nullptr;
-  /// Where faults are enabled: tells `store` whom to ask before a commit ({}: nobody), and kills this process.
+  /// Where faults are enabled: tells `store` what to ask before a commit ({}: nothing), and kills this process.
   std::function<void(storage::commit_adviser)> advise_store;
   std::function<void()> kill_process;
   /// Set: virtual time. Actors and journal have no threads of their own; this runs every actor that can run.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
@@ -81,18 +82,15 @@ void view_copier::run(const std::stop_token& stop) {
       telemetry::log(telemetry::level::error, "an event is left out of the copied views, as a view cannot take it in",
                      {{"offset", std::to_string(e.sequence)}, {"error", e.what()}});
     } catch (const std::exception& e) {
-      if (!stop.stop_requested()) fail(e.what());
+      if (stop.stop_requested()) break;
+      failures_.add();
+      if (std::exchange(failure_, e.what()) != e.what())
+        telemetry::log(telemetry::level::warn, "views are not copied now; it is tried again", {{"error", e.what()}});
     }
     if (connected_.exchange(false)) pause = first_pause;
     std::unique_lock lock(mutex_);
     stopping_.wait_for(lock, stop, pause, [] { return false; });
   }
-}
-
-void view_copier::fail(const std::string& why) {
-  failures_.add();
-  if (failure_ != why) telemetry::log(telemetry::level::warn, "views are not copied now; it is tried again", {{"error", why}});
-  failure_ = why;
 }
 
 // Until the end; throws where the database or a view fails.
@@ -128,13 +126,6 @@ void view_copier::resume(std::string_view checkpoint) {
   position_ = std::max<std::uint64_t>(records_.position(), 1);  // where an empty journal ends
 }
 
-std::string view_copier::checkpoint() const {
-  std::string out;
-  wire::put_fixed64(out, last_.sequence);
-  wire::put_fixed64(out, last_.checksum);
-  return out + records_.checkpoint();
-}
-
 // True: there is more.
 bool view_copier::copy_some() {
   std::vector<std::shared_ptr<const storage::journal_record>> some;
@@ -158,7 +149,11 @@ bool view_copier::copy_some() {
     for (const auto& shown : records_.take_in(r))
       if (!left_out_.contains(shown->sequence)) show(*shown);
   }
-  to_.commit({checkpoint(), records_.position(), some.empty() ? timestamp{} : some.back()->at, !more});
+  std::string checkpoint;
+  wire::put_fixed64(checkpoint, last_.sequence);
+  wire::put_fixed64(checkpoint, last_.checksum);
+  checkpoint += records_.checkpoint();
+  to_.commit({checkpoint, records_.position(), some.empty() ? timestamp{} : some.back()->at, !more});
   position_ = std::max<std::uint64_t>(records_.position(), 1);
   caught_up_ = !more;
   return more;

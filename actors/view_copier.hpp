@@ -39,10 +39,8 @@ class view_copier {
   void run(const std::stop_token& stop);
   void follow(const std::stop_token& stop);
   void resume(std::string_view checkpoint);
-  std::string checkpoint() const;
   bool copy_some();
   void show(const storage::journal_record& r);
-  void fail(const std::string& why);
   std::uint64_t behind() const;
 
   const system_declaration& system_;

@@ -23,11 +23,7 @@ constexpr milliseconds tick_busy{5}, tick_idle{100};
 
 delivery_ptr copy_of(const delivery& d) {
   auto c = std::make_shared<delivery>(*d.shared, d.kind);
-  c->to = d.to;
-  c->from = d.from;
-  c->payload = d.payload;
-  copy_origin(*c, d);
-  c->compensating = d.compensating;
+  copy_message(*c, d);
   c->deadline_ms = d.deadline_ms;
   c->sent_us = d.sent_us;
   c->ask = d.ask;
@@ -144,7 +140,7 @@ class fault_keeper : public base_actor {
     lines_.erase(at);
   }
 
-  // The watch ends after the delivery is in its receiver's mailbox: who sends past the detour from then on is behind it.
+  // The watch ends after the delivery is in its receiver's mailbox: what is sent past the detour from then on is behind it.
   void pass(detoured d) { shared_.dispatcher.hand_over(std::move(d.what)); }
 
   void pass_twice(detoured d) {

@@ -294,7 +294,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
   busy_ = true;
 }
 
-// False: whom it asks lives in this shard.
+// False: the partner lives in this shard.
 bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declared) {
   const auto& receiver = shared_.system.contexts[asked.to.context];
   if (shared_.shard_of(asked.to, asked.payload) == shared_.settings.place.shard) return false;

@@ -13,10 +13,12 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/services.hpp"
 
 namespace crema::actors {
+
+/// The way to the entities of one partition, monitored by `parent`: see partition_supervisor.cpp.
+caf::actor spawn_partition_supervisor(base_actor& parent, services& shared, const context_declaration& context, fence guard);
 
 /// An aggregate as its row has it.
 struct aggregate_state {

@@ -1,5 +1,8 @@
-#include "actors/entity/partition_supervisor.hpp"
-
+// Gives each message to its aggregate, and restarts the ones that fail: one supervisor for each partition of a context. Owns no business
+// data: losing it loses nothing.
+//
+// Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
+// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters.
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <caf/send.hpp>
@@ -16,7 +19,6 @@
 
 #include "actors/entity/entity.hpp"
 #include "actors/runtime/inbox.hpp"
-#include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -42,13 +44,8 @@ struct undo_again {
 
 storage::dead_letter dead_letter_of(const delivery& d, const std::string& error, storage::lane where, timestamp at) {
   storage::dead_letter letter{{}, error, d.attempts, at};
-  auto& m = letter.message;
-  m.ref.where = where;
-  m.to = d.to;
-  m.from = d.from;
-  copy_origin(m, d);
-  m.compensating = d.compensating;
-  m.payload = d.payload;
+  copy_message(letter.message, d);
+  letter.message.ref.where = where;
   if (d.kind == delivery_kind::ask) letter.was = storage::letter_kind::ask;
   if (d.kind == delivery_kind::request) {
     letter.was = storage::letter_kind::request;
@@ -215,7 +212,8 @@ class active_entities {
     const auto p = at->second = by_use_.emplace(by_use_.end());
     p->id = id;
     p->key = key;
-    make_room();
+    // Two for each that is activated: the number shrinks even if some cannot be passivated.
+    for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
     count_active();
     start(*p);
     return p;
@@ -289,11 +287,6 @@ class active_entities {
     if (!ids_by_key_.empty()) ids_by_key_.erase(p->key);
     slots_.erase(p->id);
     by_use_.erase(p);
-  }
-
-  // Two for each that is activated: the number shrinks even if some cannot be passivated.
-  void make_room() {
-    for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
   }
 
   base_actor& owner_;
@@ -525,7 +518,7 @@ class partition_supervisor : public base_actor {
     const auto& s = shared_.settings;
     shared_.undos.failed(d->ref, error);
     const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
-    const auto wait = restart_policy::backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
+    const auto wait = backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
     shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
     telemetry::log(telemetry::level::error, "an undo fails and is tried again later; see: crema supervisors",
                    {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
@@ -540,7 +533,7 @@ class partition_supervisor : public base_actor {
   void restart_later(std::uint64_t id) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
-    const auto wait = restart_policy::backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
+    const auto wait = backoff(entities_.mark_failed(id), s.backoff_min, s.backoff_max, shared_.random.next());
     const auto self = caf::actor_cast<caf::actor>(this);
     shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
   }

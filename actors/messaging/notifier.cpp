@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "actors/runtime/inbox.hpp"
-#include "actors/runtime/restart_policy.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/notification_sink.hpp"
 #include "behaviors/core/text.hpp"
@@ -369,7 +368,7 @@ class notifier : public base_actor {
     const auto failures = failing_.count_failure(to);
     ++l.what.tries;
     const auto now_ms = shared_.time.steady_ms();
-    auto wait = restart_policy::backoff(failures, s.notify_retry_min, s.notify_retry_max, shared_.random.next());
+    auto wait = backoff(failures, s.notify_retry_min, s.notify_retry_max, shared_.random.next());
     if (report.retry_after) wait = std::max(wait, *report.retry_after);
     if (const auto why = given_up(l.what)) {
       dead_letter(l, *why + "; at last: " + report.reason);

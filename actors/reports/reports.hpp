@@ -1,5 +1,5 @@
 // What a node tells operators, as the documents under /actuator have it. Each is made on the caller's thread, from what the actors show
-// of themselves (actors/runtime/status.hpp) and from what is committed.
+// of themselves (actors/runtime/services.hpp) and from what is committed.
 #pragma once
 
 #include <cstdint>

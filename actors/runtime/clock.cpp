@@ -41,19 +41,16 @@ timestamp guarded_clock::wall() const noexcept {
     return {expected};
   }
   if (steady - since < settle_ms_) return {expected};
-  if (doubted_since_ms_.compare_exchange_strong(since, trusted)) follow(off, now);
-  return {now};
-}
-
-void guarded_clock::follow(std::int64_t off_ms, std::int64_t now_ms) const noexcept {
-  ahead_ms_ = now_ms - machine_.steady_ms();
-  jumped_ms_ += off_ms;
-  last_jump_ms_ = off_ms;
-  last_jump_at_ms_ = now_ms;
+  if (!doubted_since_ms_.compare_exchange_strong(since, trusted)) return {now};  // another thread follows it
+  ahead_ms_ = now - machine_.steady_ms();
+  jumped_ms_ += off;
+  last_jump_ms_ = off;
+  last_jump_at_ms_ = now;
   ++jumps_;
   telemetry::log(telemetry::level::warn,
                  "the machine's clock stays where it has jumped to, and is followed; 'crema verify' tells what was dated by a wrong one",
-                 {{"by_ms", std::to_string(off_ms)}, {"now", to_iso_text({now_ms})}});
+                 {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
+  return {now};
 }
 
 guarded_clock::state guarded_clock::look() const noexcept {
@@ -69,12 +66,7 @@ record_ages::record_ages(const clock& time, const storage::snapshot& now, std::c
   if (const auto noted = now.get(storage::table::meta, storage::record_ages_key())) {
     wire::reader in(*noted);
     const auto at_ms = static_cast<std::int64_t>(in.varint());
-    while (!in.rest().empty()) {
-      place p;
-      p.next_sequence = in.varint();
-      p.worked_ms = static_cast<std::int64_t>(in.varint());
-      places_.push_back(p);
-    }
+    while (!in.rest().empty()) places_.push_back({in.varint(), static_cast<std::int64_t>(in.varint())});
     // The last run has gone on for a while after its last note. How long, only the wall clock knows, so little is believed.
     if (!places_.empty()) worked_before_ms_ = places_.back().worked_ms + std::clamp<std::int64_t>(time.wall().ms - at_ms, 0, spacing_ms_);
   }

@@ -1,6 +1,7 @@
 // Time and randomness come in from here and nowhere else, so that a whole node can run in virtual time.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -57,6 +58,14 @@ class random_source {
   std::atomic<std::uint64_t> state_;
 };
 
+/// The pause before another try: min · 2^(attempt − 1), at most max, then a random half of it taken off at the most.
+inline std::chrono::milliseconds backoff(std::uint32_t attempt, std::chrono::milliseconds min, std::chrono::milliseconds max,
+                                         std::uint64_t random) {
+  const auto doubled = min.count() << std::min<std::uint32_t>(attempt - 1, 20);
+  const auto whole = std::max<std::int64_t>(1, std::min<std::int64_t>(max.count(), doubled));
+  return std::chrono::milliseconds(whole - static_cast<std::int64_t>(random % static_cast<std::uint64_t>(whole / 2 + 1)));
+}
+
 // The wall clock of a node, beside a machine whose clock may jump: as it boots before its time is set, or by a slip of its time server.
 //
 // It follows what is set by a little. A jump it follows only once it has lasted; until then it goes on by the steady clock, so that one
@@ -80,8 +89,6 @@ class guarded_clock final : public clock {
 
  private:
   static constexpr std::int64_t trusted = std::numeric_limits<std::int64_t>::min();
-
-  void follow(std::int64_t off_ms, std::int64_t now_ms) const noexcept;
 
   const clock& machine_;
   const std::int64_t jump_min_ms_, settle_ms_;

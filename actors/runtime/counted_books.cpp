@@ -11,22 +11,18 @@ namespace crema::actors {
 counted_books::counted_books(const system_declaration& system, std::size_t open_max, const storage::store& from)
     : system_(system), sums_(system, open_max) {
   try {
-    load(from);
+    const auto now = from.read();
+    const auto bytes = now->get(storage::table::meta, storage::books_key());
+    if (!bytes) return;
+    wire::reader in(*bytes);
+    const auto position = in.varint();
+    const timestamp at{wire::unzigzag(in.varint())};
+    if (!sums_.decode(in.rest())) return;  // the system declares other books now
+    position_ = position;
+    at_ = at;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::warn, "what the books had come to cannot be read; they are counted anew", {{"error", e.what()}});
   }
-}
-
-void counted_books::load(const storage::store& from) {
-  const auto now = from.read();
-  const auto bytes = now->get(storage::table::meta, storage::books_key());
-  if (!bytes) return;
-  wire::reader in(*bytes);
-  const auto position = in.varint();
-  const timestamp at{wire::unzigzag(in.varint())};
-  if (!sums_.decode(in.rest())) return;  // the system declares other books now
-  position_ = position;
-  at_ = at;
 }
 
 void counted_books::gather() {

@@ -1,6 +1,6 @@
 // What must agree by the system's declaration, as far as this node has counted it. Thread-safe.
 //
-// The journal's thread counts each commit while its records are still in the processor's cache. It never waits for who looks at the sums:
+// The journal's thread counts each commit while its records are still in the processor's cache. It never waits for a reader of the sums:
 // commits then gather here.
 #pragma once
 
@@ -51,7 +51,6 @@ class counted_books {
  private:
   enum class state : std::uint8_t { stopped, gathering, following };
 
-  void load(const storage::store& from);
   void count_record(const storage::journal_record& r);
   void catch_up();
 

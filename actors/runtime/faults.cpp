@@ -39,8 +39,6 @@ rule rule_of(fault_kind k) {
   return {{scope::link}, "a link between two contexts (order->payment)"};
 }
 
-bool is_projector(const fault_target& t) { return t.is == scope::child && t.child.ends_with("/projector"); }
-
 rejection bad(std::string field, const std::string& fix) {
   auto detail = "Field '" + field + "' " + fix;
   return rejection::invalid(std::move(field), std::move(detail));
@@ -110,8 +108,6 @@ bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
 
 }  // namespace
 
-std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
-
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions) {
   if (text == "journal") return fault_target{scope::journal};
   if (text == "node") return fault_target{scope::node};
@@ -160,7 +156,7 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
   if (!target) return target.why();
   const auto r = rule_of(asked.kind);
   const bool fits = std::find(r.strikes.begin(), r.strikes.end(), target->is) != r.strikes.end();
-  if (!fits || (asked.kind == fault_kind::stall && !is_projector(*target)))
+  if (!fits || (asked.kind == fault_kind::stall && !target->child.ends_with("/projector")))
     return bad("target", "must be " + std::string(r.targets) + " where kind is " + std::string(name_of(asked.kind)) + ".");
   if (auto why = misfit(asked)) return std::move(*why);
   if (asked.kind == fault_kind::reorder && asked.delay_max_ms == 0) asked.delay_min_ms = asked.delay_max_ms = reorder_wait_ms;

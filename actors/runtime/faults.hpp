@@ -1,7 +1,6 @@
 // Injected faults: what one strikes, how, how often and for how long, and the board that decides when. docs/faults.md has examples.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -41,7 +40,7 @@ constexpr auto texts(fault_kind) {
                 "zombie");
 }
 inline constexpr std::size_t fault_kind_count = literals_of<fault_kind>.size();
-std::string_view name_of(fault_kind k) noexcept;
+inline std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
 /// A state of the node, true from the moment it is added.
 constexpr bool is_state(fault_kind k) noexcept { return k == fault_kind::jump || k == fault_kind::kill || k == fault_kind::zombie; }
 

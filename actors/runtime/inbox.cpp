@@ -17,10 +17,7 @@ std::vector<inbox::left_step> inbox::left_steps(const storage::snapshot& s, cons
   for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
     const auto ref = storage::parse_outbox_key(at->key());
     if (ref.id.sequence >= first_sequence_) break;  // of this run: its ticket is in memory and decides
-    if (!is_hold(ref)) continue;
-    wire::reader in(at->value());
-    (void)in.byte();
-    found.push_back({ref, storage::decode_hold(in.rest(), types)});
+    if (is_hold(ref)) found.push_back({ref, storage::decode_hold(at->value().substr(1), types)});  // behind the mark that it is one
   }
   return found;
 }

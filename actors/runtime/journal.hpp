@@ -30,7 +30,7 @@
 
 namespace crema::actors {
 
-/// Who appends: a lane's actors carry the epoch in which they were started. Any other epoch is refused, so that what is left of a
+/// A lane's actors carry the epoch in which they were started. Any other epoch is refused, so that what is left of a
 /// stopped partition cannot write beside its successor.
 struct fence {
   storage::lane where;
@@ -65,17 +65,18 @@ class journal {
   /// nothing of it will happen. Without a record: an object with the sequence of the last record before it.
   std::shared_ptr<const storage::journal_record> append(append_request request);
 
-  /// `message` comes to `who` once what `request` carries, and all that was appended before it, is durable. Null: it was refused, and
+  /// `message` comes to `receiver` once what `request` carries, and all that was appended before it, is durable. Null: it was refused, and
   /// nothing comes.
   template <class Message>
-  std::shared_ptr<const storage::journal_record> append_and_tell(append_request request, caf::event_based_actor* who, Message message) {
-    request.on_durable.push_back([to = caf::actor_cast<caf::actor>(who), m = std::move(message)] { send_to(to, m); });
+  std::shared_ptr<const storage::journal_record> append_and_tell(append_request request, caf::event_based_actor* receiver,
+                                                                 Message message) {
+    request.on_durable.push_back([to = caf::actor_cast<caf::actor>(receiver), m = std::move(message)] { send_to(to, m); });
     return append(std::move(request));
   }
   /// The same, with nothing but the message; under `guard`, for as long as that lane accepts it.
   template <class Message>
-  void after_durable(caf::event_based_actor* who, Message message, std::optional<fence> guard = {}) {
-    append_and_tell({.guard = guard}, who, std::move(message));
+  void after_durable(caf::event_based_actor* receiver, Message message, std::optional<fence> guard = {}) {
+    append_and_tell({.guard = guard}, receiver, std::move(message));
   }
 
   /// From now on `where` accepts this epoch only.

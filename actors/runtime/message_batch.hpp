@@ -21,7 +21,7 @@ struct batch_receipt {
   shard_id from = 0, to = 0;  ///< as of the batch
   std::uint16_t context = 0;
   storage::message_id last;
-  std::uint64_t next_sequence = 0;  ///< there: they are before it. Who sent them notes them as sent behind it, so no cut lacks them
+  std::uint64_t next_sequence = 0;  ///< there: they are before it. The sender notes them as sent behind it, so no cut lacks them
 };
 
 }  // namespace crema::actors

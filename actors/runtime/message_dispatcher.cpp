@@ -150,11 +150,7 @@ void message_dispatcher::hand_over(delivery_ptr d) {
 
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
   auto d = std::make_shared<delivery>(shared_, delivery_kind::message);
-  d->to = m.to;
-  d->from = m.from;
-  d->payload = m.payload;
-  copy_origin(*d, m);
-  d->compensating = m.compensating;
+  copy_message(*d, m);
   d->ref = m.ref;
   return d;
 }

@@ -22,7 +22,6 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/status.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "storage/journal/record.hpp"
@@ -87,6 +86,15 @@ void copy_origin(To& to, const From& from) {
   to.correlation = from.correlation;
   to.trace = from.trace;
 }
+/// All that a delivery and a stored message have in common, but their place in the outbox.
+template <class To, class From>
+void copy_message(To& copy, const From& original) {
+  copy.to = original.to;
+  copy.from = original.from;
+  copy.payload = original.payload;
+  copy.compensating = original.compensating;
+  copy_origin(copy, original);
+}
 /// Durable: whatever befalls its handler, it comes again until it is consumed. For any other delivery somebody awaits an answer.
 inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
 /// The rules' own "no" is an answer like another; these say that something is out of order.
@@ -138,6 +146,24 @@ struct detoured {
 /// To it: a fault was added or removed.
 struct faults_changed {};
 
+/// A value that any thread may read or replace.
+template <class T>
+class synchronized {
+ public:
+  T get() const {
+    const std::lock_guard lock(mutex_);
+    return value_;
+  }
+  void set(T next) {
+    const std::lock_guard lock(mutex_);
+    value_ = std::move(next);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  T value_;
+};
+
 /// One receiver, if there is one now.
 using handle_slot = synchronized<caf::actor>;
 
@@ -169,7 +195,7 @@ class directory {
   std::vector<handle_slot> partitions_, bulkheads_, notifiers_, relays_;
 };
 
-// Steps that wait for their askers' records, and may yet be taken back: whose each is, and for whom.
+// Steps that wait for their askers' records, and may yet be taken back: the aggregate and the asker of each.
 //
 // Problem: an asker that gives up (its actor or its bulkhead failed) cannot undo a step that its partner is only about to take. Asked
 // again, the partner would find it done, say so without recording anything, and then the undo would come. Solution: while a step waits,

@@ -21,7 +21,7 @@ void reference_data::begin_lease(std::int64_t asked_ms, tables of_others) {
   const std::lock_guard lock(mutex_);
   if (asked_ms + lease.count() < lease_end_ms_) return;  // a later question was answered first
   of_others_ = std::move(of_others);
-  invalidate();  // first: who sees the new lease does not get the old rows
+  invalidate();  // first: a decision that sees the new lease does not get the old rows
   lease_end_ms_ = asked_ms + lease.count();
 }
 

@@ -57,7 +57,10 @@ std::shared_ptr<storage::journal_record> services::new_record(storage::address s
 
 void services::record_span(const ended_span& ended) {
   const auto took = (ended.ended_us != 0 ? ended.ended_us : time.steady_us()) - ended.began_us;
-  if (!traces.wants(ended.own.sampled, ended.failed, took)) return;
+  if (traces.wants(ended.own.sampled, ended.failed, took)) keep_span(ended, took);
+}
+
+void services::keep_span(const ended_span& ended, std::int64_t took_us) {
   telemetry::span s;
   s.context = ended.own;
   if (s.context.span_id == std::array<std::uint8_t, 8>{}) s.context.span_id = new_span_id(random);
@@ -67,7 +70,7 @@ void services::record_span(const ended_span& ended) {
   s.where = system.contexts[ended.context].name;
   s.id = ended.id;
   s.start_us = ended.began_us;
-  s.duration_us = took;
+  s.duration_us = took_us;
   s.failed = ended.failed;
   s.note = ended.note;
   s.http = ended.http;
@@ -75,17 +78,9 @@ void services::record_span(const ended_span& ended) {
 }
 
 void services::mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault) {
-  telemetry::span s;
-  s.context = at;
-  s.context.span_id = new_span_id(random);
-  s.parent = at.span_id;
-  s.kind = "mark";
-  s.what = what;
-  s.where = system.contexts[to.context].name;
-  s.id = to.id;
-  s.start_us = time.steady_us();
-  s.note = "fault=" + std::to_string(fault);
-  traces.record(std::move(s));
+  auto own = at;
+  own.span_id = {};
+  keep_span({"mark", what, to.context, to.id, own, at.span_id, time.steady_us(), 0, false, "fault=" + std::to_string(fault)}, 0);
 }
 
 }  // namespace crema::actors

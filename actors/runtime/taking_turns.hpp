@@ -1,5 +1,5 @@
-// How the node's actors share its threads: in turns, and where nobody else waits, a worker goes on with whom it has just woken
-// (docs/adr/0027).
+// How the node's actors share its threads: in turns, and where no other waits, a worker goes on with the actor that it has just
+// woken (docs/adr/0027).
 //
 // Problem: one message leads to the next, aggregate by aggregate. To wake another thread for each step takes longer than the step. But
 // where many such chains are under way, to follow one to its end means to run all of the node's code for each. Solution: the first
@@ -40,7 +40,7 @@ class taking_turns : public caf::policy::unprofiled {
     worker_data(const worker_data&) {}  // CAF makes each worker's from a first one that nothing has happened to
     worker_data& operator=(const worker_data&) = delete;
     caf::resumable* next = nullptr;
-    // Its own: of one for all, whoever calls a worker waits until those called before have woken.
+    // Its own: with one for all, a thread that calls a worker would wait until those called before have woken.
     std::condition_variable wakes;
     bool called = false;
   };
@@ -82,7 +82,7 @@ class taking_turns : public caf::policy::unprofiled {
   }
   template <class Worker>
   void resume_job_later(Worker* self, caf::resumable* job) {
-    // Whom it has woken does not wait for its next hundred messages.
+    // The actor that it has woken does not wait for its next hundred messages.
     if (auto* const woken = std::exchange(d(self).next, nullptr)) share(d(self->parent()), woken);
     share(d(self->parent()), job);
   }
@@ -138,7 +138,7 @@ class batch_threads final : public caf::thread_hook {
 };
 
 /// An actor system with so many workers that share their work so. After 100 messages at one go an actor takes its turn in the queue:
-/// whoever it has woken does not wait for it to run dry.
+/// an actor that it has woken does not wait for it to run dry.
 inline void share_in_turns(caf::actor_system_config& config, std::size_t workers) {
   config.load<scheduler>();
   config.add_thread_hook<batch_threads>();

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "actors/background/background.hpp"
-#include "actors/entity/partition_supervisor.hpp"
+#include "actors/entity/entity.hpp"
 #include "actors/messaging/bulkhead.hpp"
 #include "actors/messaging/notifier.hpp"
 #include "actors/messaging/relay.hpp"
@@ -119,7 +119,7 @@ class context_supervisor : public supervisor {
     supervise(children_of_context());
     start(bulkhead_child);
     if (running_) start_context();
-    return supervising([this](const switch_request& r) { switch_to(r); },
+    return supervising([this](const context_switch& r) { switch_to(r); },
                        [this](look_whether_open) {
                          if (!running_ || is_stopping()) return;
                          if (shared_.contexts[context_.index].lanes_closed.load() > 0)
@@ -194,7 +194,7 @@ class context_supervisor : public supervisor {
 
   // ---- starting and stopping the context
 
-  void switch_to(const switch_request& r) {
+  void switch_to(const context_switch& r) {
     switched_.push_back(r.done);
     if (r.running == running_ && !is_stopping()) return finish_switch();
     running_ = r.running;
@@ -270,12 +270,12 @@ class root_supervisor : public supervisor {
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
     return supervising(
         [this](context_switch& m) {
-          wanted_[m.context] = m.request.running;
+          wanted_[m.context] = m.running;
           const auto& context = children()[m.context].handle;
           if (context)
-            send_to(context, std::move(m.request));
-          else if (m.request.done)
-            m.request.done();
+            send_to(context, std::move(m));
+          else if (m.done)
+            m.done();
         },
         [this](faults_changed) { tell_of_faults(); });
   }

@@ -12,11 +12,9 @@
 #include <thread>
 #include <utility>
 
-#include "actors/backups.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/reference_data.hpp"
-#include "actors/stored_feed.hpp"
-#include "actors/stored_queries.hpp"
+#include "actors/store_readers.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"

@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "actors/messaging/notifier.hpp"
-#include "actors/stored_feed.hpp"
+#include "actors/store_readers.hpp"
 #include "app/cli/cli.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql_copy.hpp"

@@ -19,7 +19,7 @@
 #include <utility>
 
 #include "actors/runtime/clock.hpp"
-#include "actors/stored_queries.hpp"
+#include "actors/store_readers.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/stored_queries.hpp"
+#include "actors/store_readers.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"

@@ -1,4 +1,4 @@
-#include "actors/runtime/restart_policy.hpp"
+#include "actors/supervision/supervisor.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -15,7 +15,7 @@ TEST_CASE("restart policy: given failures, when the period since the first has p
   CHECK(p.on_failure(0, 0));
   CHECK(p.on_failure(500, 0));
   CHECK(p.on_failure(1000, 0));
-  CHECK(p.recent() == 2);
+  CHECK(p.times_ms().size() == 2);
   CHECK_FALSE(p.on_failure(1499, 0));
 }
 
@@ -37,14 +37,14 @@ TEST_CASE("restart policy: given failures in a row, then the back-off doubles up
 
 TEST_CASE("back-off: given any random number, then at most half of it is taken off, and it is never nothing") {
   for (std::uint64_t random = 0; random < 1000; ++random) {
-    const auto wait = restart_policy::backoff(4, milliseconds(10), milliseconds(1000), random);
+    const auto wait = backoff(4, milliseconds(10), milliseconds(1000), random);
     CHECK(wait >= milliseconds(40));
     CHECK(wait <= milliseconds(80));
-    CHECK(restart_policy::backoff(1, milliseconds(0), milliseconds(0), random) >= milliseconds(1));
-    CHECK(restart_policy::backoff(1, milliseconds(1), milliseconds(10), random) == milliseconds(1));
+    CHECK(backoff(1, milliseconds(0), milliseconds(0), random) >= milliseconds(1));
+    CHECK(backoff(1, milliseconds(1), milliseconds(10), random) == milliseconds(1));
   }
-  CHECK(restart_policy::backoff(4, milliseconds(10), milliseconds(1000), 40) == milliseconds(40));
-  CHECK(restart_policy::backoff(4, milliseconds(10), milliseconds(1000), ~std::uint64_t{0}) <= milliseconds(80));
+  CHECK(backoff(4, milliseconds(10), milliseconds(1000), 40) == milliseconds(40));
+  CHECK(backoff(4, milliseconds(10), milliseconds(1000), ~std::uint64_t{0}) <= milliseconds(80));
 }
 
 }  // namespace crema::actors::restart_policy_test

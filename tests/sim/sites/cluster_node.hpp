@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/stored_queries.hpp"
+#include "actors/store_readers.hpp"
 #include "cluster/door/clustered_door.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/shared_state.hpp"
