@@ -285,8 +285,10 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
     if (may_be_elsewhere && ask_elsewhere(*a, *declared))
       a->acknowledged = true;  // it goes to nobody
+    else if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
+      send_to(bulkhead, std::move(a));
     else
-      shared_.dispatcher.deliver_by_bulkhead(std::move(a));
+      shared_.dispatcher.deliver(std::move(a));
   }
   c.if_refused = std::move(o.if_refused);
   c.cause = std::move(d);

@@ -113,13 +113,6 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
-void message_dispatcher::deliver_by_bulkhead(delivery_ptr d) {
-  if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get())
-    send_to(bulkhead, std::move(d));
-  else
-    deliver(std::move(d));
-}
-
 // True: refused, or on the detour. Requests come from nowhere and an undo from the node itself: no link carries them.
 bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // it had arrived, and comes back from its receiver
@@ -191,7 +184,9 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
   undone_steps_.add();
   ++shared_.contexts[step.subject.context].outbox;
   count_compensation(ref, step.subject, step.undo);
-  deliver_by_bulkhead(delivery_of(ref, step));
+  // Through the bulkhead, like the asks: what undoes an ask arrives before the same ask comes again.
+  if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get()) return send_to(bulkhead, delivery_of(ref, step));
+  deliver(delivery_of(ref, step));
 }
 
 void message_dispatcher::acknowledge(delivery& d) noexcept {

@@ -363,9 +363,7 @@ class message_dispatcher {
   // ---- sending
   /// To the partition of its receiver, or refused where that is not running; by a detour where a link has a fault.
   void deliver(delivery_ptr d);
-  /// An ask or an undo: through the bulkhead of its receiver, so that what undoes an ask arrives before the same ask comes again.
-  void deliver_by_bulkhead(delivery_ptr d);
-  /// As deliver(), past all faults.
+  /// The same, past all faults.
   void hand_over(delivery_ptr d);
   /// A durable message whose record was appended: to the actor that handles it.
   void dispatch(const storage::stored_message& m);
