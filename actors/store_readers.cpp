@@ -6,6 +6,7 @@
 #include "actors/runtime/services.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
 
 namespace crema::actors {
