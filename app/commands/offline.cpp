@@ -13,8 +13,8 @@
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
+#include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
-#include "http/identity/trial_tokens.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/page_check.hpp"
 #include "storage/logged/log_loss.hpp"
@@ -201,8 +201,8 @@ int verify_audit(const std::filesystem::path& file, const std::string& noted) {
 int make_token(const cli::token_options& options) {
   constexpr std::int64_t hour_s = 3600;
   const auto now_s = actors::system_clock().wall().ms / 1000;
-  const identity::trial_claims says{options.roles, options.claims, now_s, now_s + options.hours * hour_s};
-  std::cout << identity::make_trial_token(options.directory, says) << '\n';
+  const identity::development_claims says{options.roles, options.claims, now_s, now_s + options.hours * hour_s};
+  std::cout << identity::make_development_token(options.directory, says) << '\n';
   return cli::ok;
 }
 

@@ -2,8 +2,8 @@
 #include <cstdint>
 #include <string>
 
+#include "http/identity/development_tokens.hpp"
 #include "http/identity/tokens.hpp"
-#include "http/identity/trial_tokens.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
@@ -16,7 +16,7 @@ constexpr std::int64_t now_s = 1'800'000'000;
 struct issuer {
   const tests::temporary_directory directory;
   const identity::token_judge judge{[this] {
-    (void)identity::make_trial_token(directory.path, {});  // makes the keys
+    (void)identity::make_development_token(directory.path, {});  // makes the keys
     identity::token_settings s;
     s.keys_file = directory.path / "tokens.json";
     return s;

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "http/identity/trial_tokens.hpp"
+#include "http/identity/development_tokens.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 namespace crema::identity::tokens_test {
@@ -17,7 +17,7 @@ constexpr std::int64_t now_s = 1'800'000'000;
 
 struct issuer {
   std::string issue(std::vector<std::pair<std::string, std::string>> more = {}, std::int64_t until_s = now_s + 100) const {
-    return make_trial_token(directory.path, {{"barista"}, std::move(more), now_s, until_s});
+    return make_development_token(directory.path, {{"barista"}, std::move(more), now_s, until_s});
   }
   token_settings settings() const {
     token_settings s;

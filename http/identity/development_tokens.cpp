@@ -1,4 +1,4 @@
-#include "http/identity/trial_tokens.hpp"
+#include "http/identity/development_tokens.hpp"
 
 #include <cjose/cjose.h>
 
@@ -24,7 +24,7 @@ using jwk_ptr = std::unique_ptr<cjose_jwk_t, freed<cjose_jwk_release>>;
 using jws_ptr = std::unique_ptr<cjose_jws_t, freed<cjose_jws_release>>;
 using header_ptr = std::unique_ptr<cjose_header_t, freed<cjose_header_release>>;
 
-constexpr const char* key_id = "trial";
+constexpr const char* key_id = "trial";  // frozen: key sets that were written earlier name their key so
 
 template <class T>
 T require(T made, const cjose_err& why, const std::string& what) {
@@ -58,7 +58,7 @@ jwk_ptr read_key(const fs::path& file) {
   return jwk_ptr(require(cjose_jwk_import(text.data(), text.size(), &why), why, "read " + file.string()));
 }
 
-nlohmann::json to_json(const trial_claims& says) {
+nlohmann::json to_json(const development_claims& says) {
   const token_settings expected;
   nlohmann::json claims{{"iss", expected.issuer},
                         {"aud", expected.audience},
@@ -71,7 +71,7 @@ nlohmann::json to_json(const trial_claims& says) {
 
 }  // namespace
 
-std::string make_trial_token(const fs::path& directory, const trial_claims& says) {
+std::string make_development_token(const fs::path& directory, const development_claims& says) {
   const auto file = directory / "tokens-key.json";
   const auto key = fs::exists(file) ? read_key(file) : make_key(directory, file);
   cjose_err why{};
