@@ -27,7 +27,7 @@
 #include "config/registry.hpp"
 #include "config/settings.hpp"
 #include "http/feed/event_feed.hpp"
-#include "http/handlers/mounts.hpp"
+#include "http/handlers/router.hpp"
 #include "http/server.hpp"
 #include "storage/directory/durable_file.hpp"
 

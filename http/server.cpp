@@ -11,9 +11,7 @@
 #include <system_error>
 
 #include "base/telemetry/log.hpp"
-#include "http/connection/ids.hpp"
 #include "http/connection/session.hpp"
-#include "http/connection/transport.hpp"
 
 namespace crema::http {
 
@@ -51,11 +49,6 @@ std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen) {
   return {host, static_cast<std::uint16_t>(std::stoi(listen.substr(colon + 1)))};
 }
 
-timestamp wall_clock() noexcept {
-  using namespace std::chrono;
-  return {duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count()};
-}
-
 engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_link link)
     : settings((check(s), std::move(s))),
       systems(settings, served, std::move(link)),
@@ -63,9 +56,8 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       cross_origin(settings),
       limiter(settings.rate_requests_per_s, settings.rate_burst),
       open(settings.open_per_client_max),
-      sampler(settings.trace_sample_percent, settings.trace_samples_per_s),
-      metrics(m, systems.templates()),
       audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
+      recorder(settings, systems, trusted, audit.get(), m),
       seed_(random_seed()),
       tls_(make_tls(settings)) {}
 
@@ -78,7 +70,7 @@ std::shared_ptr<net::ssl::context> engine::tls() const {
 void engine::reload_files() {
   std::exception_ptr failure;
   try {
-    systems.reload_keys();
+    systems.people.reload();
   } catch (const std::invalid_argument&) { failure = std::current_exception(); }
   {
     auto fresh = make_tls(settings);
@@ -86,12 +78,6 @@ void engine::reload_files() {
     tls_ = std::move(fresh);
   }
   if (failure) std::rethrow_exception(failure);
-}
-
-bool engine::enter(std::atomic<std::size_t>& count, std::size_t limit) noexcept {
-  if (count.fetch_add(1, std::memory_order_relaxed) < limit) return true;
-  count.fetch_sub(1, std::memory_order_relaxed);
-  return false;
 }
 
 // Odd steps through the whole of 64 bits, mixed by the sessions' generators.
@@ -154,7 +140,6 @@ void engine::accept() {
     // Also after the listener was closed: this connection was accepted before, and its client may be sending.
     if (!ec) self->take(std::move(socket));
     if (!self->acceptor_->is_open()) return;
-    if (!ec) return self->accept();
     if (ec != net::error::no_descriptors && ec != net::error::no_buffer_space && ec != net::error::no_memory) return self->accept();
     // Out of descriptors: the connection stays in the queue until one is free.
     self->accept_pause_->expires_after(std::chrono::milliseconds(100));
@@ -180,10 +165,10 @@ void engine::take(tcp_socket socket) {
 
 // 503 to one connection too many, without reading what it wants. Itself bounded: beyond that they are closed without a word.
 void engine::refuse(tcp_socket socket) {
-  metrics.refused_connections.add();
+  recorder.refused_connections.add();
   if (tls()) return;  // it would take a greeting to say why
   constexpr std::size_t at_once_max = 64;
-  if (!enter(refusing_, at_once_max)) return;
+  if (!try_enter(refusing_, at_once_max)) return;
   struct refusal {
     tcp_socket socket;
     timer closes;
@@ -220,7 +205,7 @@ void engine::close_listener() {
   if (!acceptor_->is_open()) return;
   boost::system::error_code ec;
   if (!inherited_) {
-    // Who is in the queue already would be reset with it: let them in, but not those who come meanwhile, for they may never end. (An
+    // Connections that are in the queue would be reset with it: accept them, but not those that come meanwhile, for they may never end. (An
     // inherited queue goes to the successor.)
     acceptor_->non_blocking(true, ec);
     for (int queued = 0; queued < net::socket_base::max_listen_connections; ++queued) {
@@ -256,13 +241,6 @@ void engine::leave(session* s) {
     });
 }
 
-// Many idle connections must not keep others out.
-std::uint32_t engine::idle_ms_max() const noexcept {
-  if (draining()) return settings.drain_idle_ms;
-  const bool crowded = connections.load(std::memory_order_relaxed) > settings.connections_max / 4 * 3;
-  return crowded ? std::min(settings.keep_alive_idle_ms, settings.request_read_timeout_ms) : settings.keep_alive_idle_ms;
-}
-
 void engine::announce_end() {
   draining_.store(true, std::memory_order_release);
   systems.set_draining();
@@ -286,19 +264,17 @@ void engine::drain(std::function<void()> done) {
   });
 }
 
-// On the first loop, which owns drain_timer_.
 net::thread_pool& engine::pool_for(const front_door& door) {
   if (!door.queries_wait({})) return *slow;
   std::call_once(began_to_wait_, [this] { waiting_.emplace(settings.remote_query_threads); });
   return waiting_ ? *waiting_ : *slow;
 }
 
+// On the first loop, which owns drain_timer_.
 void engine::finish_drain() {
-  std::function<void()> done;
-  {
-    const std::lock_guard lock(mutex_);
-    done = std::exchange(drained_, nullptr);
-  }
+  std::unique_lock lock(mutex_);
+  const auto done = std::exchange(drained_, nullptr);
+  lock.unlock();
   drain_timer_->cancel();
   if (done) done();
 }
@@ -330,8 +306,8 @@ server::~server() { stop(); }
 void server::start(std::optional<int> inherited_socket) { engine_->start(inherited_socket); }
 std::uint16_t server::port() const noexcept { return engine_->port(); }
 void server::announce_end() { engine_->announce_end(); }
-void server::set_management_token(const std::string& token) { engine_->systems.set_management_token(token); }
-void server::reload_keys() { engine_->systems.reload_keys(); }
+void server::set_management_token(const std::string& token) { engine_->systems.people.management.set_token(token); }
+void server::reload_keys() { engine_->systems.people.reload(); }
 void server::reload_files() { engine_->reload_files(); }
 void server::drain(std::function<void()> done) { engine_->drain(std::move(done)); }
 void server::stop() { engine_->stop(); }

@@ -14,7 +14,7 @@
 
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
-#include "http/handlers/mounts.hpp"
+#include "http/handlers/router.hpp"
 
 namespace crema::http {
 

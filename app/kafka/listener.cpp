@@ -17,7 +17,7 @@ class connection;
 struct sockets : std::enable_shared_from_this<sockets> {
   sockets(const listener_settings& settings, feed::event_feed& events, const http::engine& beside, telemetry::metrics& metrics)
       : http_server(beside),
-        shared{settings, events, beside.systems.people(), beside.audit.get(), http::wall_clock},
+        shared{settings, events, beside.systems.people, beside.audit.get(), http::wall_clock},
         open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka's clients")) {}
   void accept();
   void run() {

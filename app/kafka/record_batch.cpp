@@ -7,7 +7,7 @@
 #include "app/kafka/codec/crema_kafka.h"
 #include "behaviors/core/codec.hpp"
 #include "behaviors/core/text.hpp"
-#include "http/message/compression.hpp"
+#include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
 
 namespace crema::kafka {

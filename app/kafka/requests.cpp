@@ -7,7 +7,7 @@
 #include "app/kafka/codec/crema_kafka.h"
 #include "base/telemetry/log.hpp"
 #include "http/access/scope.hpp"
-#include "http/identity/claims.hpp"
+#include "http/identity/person.hpp"
 
 namespace crema::kafka {
 

@@ -3,7 +3,7 @@
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "bench/micro/orders.hpp"
-#include "http/resources/hal.hpp"
+#include "http/resources/rows.hpp"
 
 namespace {
 

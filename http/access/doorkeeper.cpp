@@ -1,12 +1,13 @@
 #include "http/access/doorkeeper.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <stdexcept>
 #include <utility>
 
-#include "http/access/page_origin.hpp"
-#include "http/access/session_cookie.hpp"
+#include "behaviors/core/text.hpp"
 #include "http/message/forwarded.hpp"
+#include "http/message/representation.hpp"
 
 namespace crema::http {
 
@@ -17,10 +18,72 @@ std::variant<person_ptr, problem> admitted(identity::verdict v) {
   return unauthorized(std::move(v.refused), " error=\"invalid_token\"");
 }
 
+// `lasts_s`: nothing: as long as the browser runs.
+std::optional<std::string> cookie_line(std::string_view name, std::string_view value, std::string_view path, std::string_view same_site,
+                                       std::optional<std::int64_t> lasts_s) {
+  if (name.size() + 1 + value.size() > cookie_bytes_max) return std::nullopt;
+  std::string line = "Set-Cookie: ";
+  line.append(name).append("=").append(value).append("; Path=").append(path.empty() ? "/" : path);
+  line.append("; Secure; HttpOnly; SameSite=").append(same_site);
+  if (lasts_s) line.append("; Max-Age=").append(std::to_string(*lasts_s));
+  return line.append("\r\n");
+}
+
+// "https://shop.example:81/api" → "shop.example:81"; empty: there is none.
+std::string_view authority_in(std::string_view url) noexcept {
+  const auto scheme_end = url.find("://");
+  if (scheme_end == std::string_view::npos) return {};
+  url.remove_prefix(scheme_end + 3);
+  return url.substr(0, url.find('/'));
+}
+
+// No page can leave out or choose Origin and Sec-Fetch-Site.
+bool is_from_foreign_page(const request& r) {
+  if (!r.sec_fetch_site.empty() && r.sec_fetch_site != "same-origin" && r.sec_fetch_site != "none") return true;
+  return !r.origin.empty() && !equal_ignoring_case(authority_in(r.origin), authority_in(base_url(r, {})));
+}
+
+constexpr std::string_view methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
+constexpr std::string_view request_headers =
+    "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate";
+constexpr std::string_view answer_headers =
+    "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, RateLimit-Limit, "
+    "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent";
+
+// Takes the same time for every wrong token of one length.
+bool same_secret(std::string_view a, std::string_view b) noexcept {
+  if (a.size() != b.size()) return false;
+  unsigned char difference = 0;
+  for (std::size_t i = 0; i < a.size(); ++i) difference = static_cast<unsigned char>(difference | (a[i] ^ b[i]));
+  return difference == 0;
+}
+
+bool brings(const request& r, std::string_view token) noexcept {
+  const auto sent = bearer_token(r);
+  return !sent.empty() && same_secret(sent, token);
+}
+
+bool is_loopback_address(std::string_view address) noexcept {
+  return address.starts_with("127.") || address == "::1" || address.starts_with("::ffff:127.");
+}
+
+// Of "localhost:8080", "127.0.0.1" or "[::1]:80". A name that merely begins like an address ("127.0.0.1.example") is none.
+bool is_loopback_host(std::string_view authority) noexcept {
+  if (authority.starts_with("[::1]")) return authority.size() == 5 || authority[5] == ':';
+  const auto name = authority.substr(0, authority.find(':'));
+  if (equal_ignoring_case(name, "localhost")) return true;
+  return name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string_view::npos;
+}
+
+problem forbidden(std::string_view why) {
+  return not_allowed("Without http.managementToken only a program on this machine may manage the node, and " + std::string(why) + ".");
+}
+
 }  // namespace
 
 doorkeeper::doorkeeper(const server_settings& s, issuer_link link)
-    : judge_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_judge>(s.tokens)),
+    : management(s.management_token),
+      judge_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_judge>(s.tokens)),
       machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
       issuer_(judge_ && link ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(link)) : nullptr) {}
 
@@ -42,7 +105,7 @@ std::variant<person_ptr, problem> doorkeeper::admit(std::string_view token, time
 }
 
 void doorkeeper::sign_out(std::string_view token, timestamp now) {
-  if (judge_) judge_->end(std::string(token), now.ms / 1000);
+  if (judge_) judge_->revoke(std::string(token), now.ms / 1000);
 }
 
 std::variant<doorkeeper::issued, problem> doorkeeper::choose(const issuer_client::tokens& given, const identity::sign_in_attempt& attempt,
@@ -69,6 +132,115 @@ void doorkeeper::reload() {
   if (failure) std::rethrow_exception(failure);
 }
 
-problem not_allowed(std::string detail) { return {problem_code::forbidden, std::move(detail)}; }
+std::string doorkeeper::name_of_caller(const request& r) const {
+  if (management.knows(r)) return "http.managementToken";
+  const auto admitted = admit(r);
+  const auto* const who = std::get_if<person_ptr>(&admitted);
+  return who == nullptr || *who == nullptr ? std::string() : identity::name_of(**who);
+}
+
+std::string_view cookie_value(const request& r, std::string_view name) noexcept {
+  for (std::string_view rest = r.cookie; !rest.empty();) {
+    const auto end = std::min(rest.find(';'), rest.size());
+    const auto pair = trimmed(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) return pair.substr(name.size() + 1);
+  }
+  return {};
+}
+
+std::string_view bearer_token(const request& r) noexcept {
+  constexpr std::string_view scheme = "Bearer ";
+  const std::string_view header = r.authorization;
+  const bool has_scheme = header.size() > scheme.size() && equal_ignoring_case(header.substr(0, scheme.size()), scheme);
+  return has_scheme ? trimmed(header.substr(scheme.size())) : std::string_view();
+}
+
+std::string_view token_of(const request& r) noexcept {
+  const auto sent = bearer_token(r);
+  return sent.empty() ? cookie_value(r, session_cookie) : sent;
+}
+
+bool tries_to_prove(const request& r) noexcept {
+  const auto path = r.path();
+  return !r.authorization.empty() || !token_of(r).empty() || path.ends_with("/session") || path.ends_with("/session/callback");
+}
+
+std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
+  return cookie_line(session_cookie, token, path, "Strict", {});
+}
+
+std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
+
+std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s) {
+  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lasts_s);
+}
+
+std::optional<problem> check_csrf(const request& r) {
+  if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
+  if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
+  if (r.crema_page == "1") return std::nullopt;
+  return not_allowed("A page that changes something sends the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
+}
+
+cross_origin::cross_origin(const server_settings& settings)
+    : settings_(settings), any_(std::ranges::count(settings.cors_origins, "*") > 0) {}
+
+bool cross_origin::allows(std::string_view origin) const noexcept {
+  if (origin.empty()) return false;
+  return any_ || std::ranges::any_of(settings_.cors_origins, [&](const auto& listed) { return equal_ignoring_case(listed, origin); });
+}
+
+std::optional<response> cross_origin::preflight(const request& r) const {
+  if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
+  response answer{204};
+  answer.header("Access-Control-Allow-Methods", methods);
+  answer.header("Access-Control-Allow-Headers", request_headers);
+  answer.header("Access-Control-Max-Age", std::to_string(settings_.cors_max_age_s));
+  return answer;
+}
+
+void cross_origin::append_lines(std::string& head, const request& r) const {
+  if (settings_.cors_origins.empty()) return;
+  if (!any_) append_header(head, "Vary", "Origin");  // also where there was none: a cache must not give that answer to a page
+  if (!allows(r.origin)) return;
+  append_header(head, "Access-Control-Allow-Origin", any_ ? "*" : r.origin);
+  if (settings_.cors_credentials && !any_) append_header(head, "Access-Control-Allow-Credentials", "true");
+  append_header(head, "Access-Control-Expose-Headers", answer_headers);
+}
+
+void management_guard::set_token(std::string token) {
+  auto next = std::make_shared<const std::string>(std::move(token));
+  const std::lock_guard lock(mutex_);
+  token_.swap(next);
+}
+
+std::shared_ptr<const std::string> management_guard::token() const {
+  const std::lock_guard lock(mutex_);
+  return token_;
+}
+
+bool management_guard::knows(const request& r) const {
+  const auto required = token();
+  return !required->empty() && brings(r, *required);
+}
+
+std::optional<problem> management_guard::refuse(const request& r) const {
+  if (r.from_node) return std::nullopt;
+  if (const auto required = token(); !required->empty()) {
+    if (brings(r, *required)) return std::nullopt;
+    return unauthorized("A valid bearer token is needed.");
+  }
+  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another one");
+  if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
+  if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
+  if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
+  return std::nullopt;
+}
+
+std::optional<problem> refuse_form(const request& r) {
+  if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
+  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
+}
 
 }  // namespace crema::http

@@ -9,8 +9,8 @@
 
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
-#include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
+#include "http/identity/person.hpp"
 
 namespace crema::http {
 

@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "http/identity/settings.hpp"
-#include "http/identity/sign_in_attempt.hpp"
+#include "http/identity/tokens.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

@@ -1,4 +1,4 @@
-// How far a person reaches into a collection, by the grants of its declaration. Pure.
+// The scope of a person in a collection: which rows it covers, by the grants of its declaration. Pure.
 #pragma once
 
 #include <optional>
@@ -26,7 +26,7 @@ const context_declaration* unreadable_context(const identity::person& who, const
 /// What the person's token says of this field; the scalar lives as long as the person. Nothing: it does not say, or something impossible.
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text);
 
-/// Whether a row is within reach; also a command, whose fields have the same names.
+/// Whether a row is in scope; also a command, whose fields have the same names.
 bool in_scope(const scope& r, const identity::person& who, const record_type& row, const record_type& type, const void* object,
               const text_formats& formats = {});
 

@@ -21,14 +21,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "http/access/cross_origin.hpp"
-#include "http/access/open_requests.hpp"
-#include "http/access/rate_limiter.hpp"
-#include "http/connection/request_metrics.hpp"
-#include "http/connection/trace_sampler.hpp"
-#include "http/handlers/mounts.hpp"
-#include "http/identity/audit_log.hpp"
-#include "http/message/forwarded.hpp"
+#include "http/connection/request_telemetry.hpp"
 
 namespace crema::http {
 
@@ -44,7 +37,7 @@ class session;
 /// Of "[::1]:8080" without the brackets, and localhost as its address.
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
 /// Now, for stamps on answers.
-timestamp wall_clock() noexcept;
+inline timestamp wall_clock() noexcept { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
 
 class engine : public std::enable_shared_from_this<engine> {
  public:
@@ -57,28 +50,23 @@ class engine : public std::enable_shared_from_this<engine> {
   std::uint16_t port() const noexcept { return port_; }
 
   bool draining() const noexcept { return draining_.load(std::memory_order_acquire); }
-  /// Adds one to a bounded count. False: it is at its limit.
-  static bool enter(std::atomic<std::size_t>& count, std::size_t limit) noexcept;
   void leave(session* s);
-  /// How long a connection may be idle from now on.
-  std::uint32_t idle_ms_max() const noexcept;
   std::uint64_t next_seed();
   /// For the next connection; null: the door is in plain text.
   std::shared_ptr<net::ssl::context> tls() const;
   void reload_files();
 
   const server_settings settings;
-  mounts systems;
+  router systems;
   address_list trusted;
   http::cross_origin cross_origin;
   rate_limiter limiter;
   open_requests open;
-  trace_sampler sampler;
-  request_metrics metrics;
+  const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
+  request_telemetry recorder;
   std::optional<net::thread_pool> slow{std::in_place, 1};
   /// Where a query that is not for an io thread runs: there, or, if it waits for other nodes, beside others that do.
   net::thread_pool& pool_for(const front_door& door);
-  const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 

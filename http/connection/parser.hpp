@@ -1,10 +1,12 @@
-// Beast's parser, writing straight into a request: only the headers that mean something here are kept. Internal to http/.
+// From bytes to a request: Beast's parser, which keeps only the headers that mean something here, and the rules of RFC 9112 for a header.
 #pragma once
 
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/version.hpp>
+#include <optional>
 
 #include "http/message/message.hpp"
+#include "http/message/problem.hpp"
 
 namespace crema::http {
 
@@ -35,5 +37,14 @@ class request_parser final : public boost::beast::http::basic_parser<true> {
   bool uri_too_long_ = false;
   bool header_done_ = false;  // fields that come later are trailers: ignored, they must not change what was decided on
 };
+
+/// What RFC 9112 asks of a request before anything else looks at it: how its body is framed, which Host it names, which form its target
+/// has. Afterwards every request has one form, so that routes, limits, problems and fingerprints see the same path.
+///
+/// Called once, when the header is complete. A problem: the request is refused and the connection closed, as where its body ends is not
+/// known or not to be trusted. Otherwise the target is in origin form ("*" for OPTIONS), with what needs no percent-encoding decoded,
+/// and `host` is the authority that is meant: the target's own, where it had one (RFC 9112, 3.2.2), else the Host header's.
+/// `chunked`: what the parser makes of the framing.
+std::optional<problem> check_header(request& r, bool chunked);
 
 }  // namespace crema::http

@@ -1,24 +1,23 @@
 #include "http/connection/session.hpp"
 
 #include <algorithm>
-#include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
+#include <boost/beast/http/error.hpp>
 #include <ctime>
 
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/text.hpp"
-#include "http/access/session_cookie.hpp"
-#include "http/message/uri.hpp"
 
 namespace crema::http {
 
 namespace {
 
+namespace beast = boost::beast;
+
 constexpr std::uint32_t linger_ms = 2000;
 // Clients are told less than is true: what is between them and the node may forget a connection after some minutes, without a word.
 constexpr std::uint32_t keep_alive_told_s_max = 60;
-constexpr std::size_t audited_target_max = 512;
-constexpr double refusal_weight = 10;  // requests: whoever tries keys slows himself down
+constexpr std::size_t idle_bytes_max = 4096;  // of each text that a silent client keeps
+constexpr double refusal_weight = 10;         // requests: a client that tries keys slows itself down
 
 // "Date: Tue, 15 Nov 1994 08:12:31 GMT\r\n", formatted once a second and thread.
 const std::string& date_line(timestamp now) {
@@ -44,6 +43,12 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
   return (address.is_v6() ? "[" + text + "]" : text) + ":" + std::to_string(at.port());
 }
 
+problem too_many_open(const server_settings& s) {
+  auto detail =
+      "You have " + std::to_string(s.open_per_client_max) + " requests and event streams open, which is the most. Wait until one ends.";
+  return {problem_code::too_many_requests, std::move(detail), {}, 1000};
+}
+
 }  // namespace
 
 session::session(std::shared_ptr<engine> e, tcp_socket socket)
@@ -53,13 +58,13 @@ session::session(std::shared_ptr<engine> e, tcp_socket socket)
       buffer_(engine_->settings.header_bytes_max + 16384),
       id_state_(engine_->next_seed()) {
   engine_->connections.fetch_add(1, std::memory_order_relaxed);
-  engine_->metrics.connections.add(1);
+  engine_->recorder.connections.add(1);
 }
 
 session::~session() {
   leave_stream();
   engine_->connections.fetch_sub(1, std::memory_order_relaxed);
-  engine_->metrics.connections.add(-1);
+  engine_->recorder.connections.add(-1);
   engine_->leave(this);
 }
 
@@ -91,11 +96,344 @@ void session::close() {
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->hard_close(); });
 }
 
-// ---- writing
+// A client that speaks plain HTTP to a door with TLS is sent to https, so that no second port is needed for that.
+void session::greet(std::shared_ptr<net::ssl::context> tls) {
+  phase_ = phase::greeting;
+  set_deadline_ms(engine_->settings.request_read_timeout_ms);
+  socket_.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this(), tls = std::move(tls)](error_code ec) mutable {
+    constexpr char handshake_record = 0x16;
+    char first = 0;
+    if (!ec) self->socket_.socket().receive(net::buffer(&first, 1), tcp::socket::message_peek, ec);
+    if (ec || self->phase_ != phase::greeting) return self->hard_close();
+    self->is_sent_to_https_ = first != handshake_record;
+    self->request_.over_tls = true;
+    if (self->is_sent_to_https_) return self->next_request();
+    self->socket_.async_greet(std::move(tls), [self](const error_code& failed) {
+      if (failed || self->phase_ != phase::greeting) return self->hard_close();
+      self->request_.certificate_name = self->socket_.name_of_peer();
+      self->next_request();
+    });
+  });
+}
 
-bool session::last_answer() {
-  if (closing_ || !keep_alive_) return true;
-  return engine_->draining() && buffer_.size() == 0 && !socket_.has_input();
+void session::read_some() {
+  const bool in_body = parser_ && parser_->is_header_done();
+  read_pending_ = true;
+  const auto room = buffer_.max_size() - buffer_.size();
+  const auto bytes = std::min<std::size_t>(room, in_body ? 16384 : 4096);
+  socket_.async_read_some(buffer_.prepare(bytes),
+                          [self = shared_from_this()](const error_code& ec, std::size_t n) { self->on_bytes(ec, n); });
+}
+
+void session::on_bytes(const error_code& ec, std::size_t bytes) {
+  read_pending_ = false;
+  if (phase_ == phase::lingering) return ec ? hard_close() : linger();
+  if (phase_ != phase::idle && phase_ != phase::reading) {  // timed out meanwhile: an answer is being written
+    input_ended_ = input_ended_ || ec == net::error::eof;
+    return;
+  }
+  if (ec == net::error::eof) return on_end_of_input();
+  if (ec) return hard_close();
+  buffer_.commit(bytes);
+  parse();
+}
+
+void session::on_end_of_input() {
+  input_ended_ = true;
+  if (phase_ == phase::idle) return finish();
+  protocol_error({problem_code::bad_request, "The request ended before it was complete."});
+}
+
+void session::next_request() {
+  parser_.reset();
+  plan_.reset();
+  limits_.clear();
+  signed_in_or_out_.reset();
+  closing_ = false;
+  if (buffer_.size() > 0) return parse();
+  if (input_ended_) return finish();
+  for (auto* const text : {&body_, &request_.body})
+    if (text->capacity() > idle_bytes_max) std::string().swap(*text);
+  if (buffer_.capacity() > idle_bytes_max) buffer_.shrink_to_fit();
+  phase_ = phase::idle;
+  has_grace_ = false;
+  set_deadline_ms(idle_ms_max());
+  read_some();
+}
+
+void session::parse() {
+  while (parse_step()) {}
+}
+
+bool session::parse_step() {
+  const auto& limits = engine_->settings;
+  if (!parser_) {
+    // Empty lines before a request are allowed (RFC 9112, 2.2).
+    const auto* text = static_cast<const char*>(buffer_.data().data());
+    std::size_t blank = 0;
+    while (blank < buffer_.size() && (text[blank] == '\r' || text[blank] == '\n')) ++blank;
+    buffer_.consume(blank);
+    if (buffer_.size() == 0) return next_request(), false;
+    parser_.emplace(request_, limits.uri_bytes_max, limits.body_bytes_max, limits.header_bytes_max);
+    message_bytes_ = 0;
+  }
+  const bool in_body = parser_->is_header_done();
+  if (in_body) parser_->eager(true);
+  error_code ec;
+  const auto used = parser_->put(buffer_.data(), ec);
+  if (ec && ec != beast::http::error::need_more) return on_parse_error(ec), false;
+  buffer_.consume(used);
+  if (!in_body) {
+    message_bytes_ += used;
+    if (parser_->is_header_done() && !header_complete()) return false;
+    if (!parser_->is_header_done() && message_bytes_ + buffer_.size() > limits.header_bytes_max)
+      return on_parse_error(beast::http::error::header_limit), false;
+  }
+  if (parser_->is_done()) return handle(), false;
+  if (!ec && used > 0 && buffer_.size() > 0) return true;
+  if (buffer_.size() >= buffer_.max_size()) return on_parse_error(beast::http::error::bad_chunk_extension), false;
+  if (input_ended_) return on_end_of_input(), false;
+  if (phase_ != phase::reading) {
+    phase_ = phase::reading;  // one deadline for the whole request, however slowly its bytes come
+    set_deadline_ms(limits.request_read_timeout_ms);
+  }
+  read_some();
+  return false;
+}
+
+bool session::header_complete() {
+  const auto& limits = engine_->settings;
+  if (message_bytes_ > limits.header_bytes_max) return on_parse_error(beast::http::error::header_limit), false;
+  if (auto p = check_header(request_, parser_->chunked())) return protocol_error(std::move(*p)), false;
+  if (request_.expect.empty()) return true;
+  if (!equal_ignoring_case(request_.expect, "100-continue"))
+    return protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is known."}), false;
+  if (request_.version < 11 || parser_->is_done() || buffer_.size() > 0) return true;
+  write_continue();
+  return false;
+}
+
+void session::write_continue() {
+  static constexpr std::string_view interim = "HTTP/1.1 100 Continue\r\n\r\n";
+  phase_ = phase::reading;
+  set_deadline_ms(engine_->settings.request_read_timeout_ms);
+  socket_.async_write(net::buffer(interim), [self = shared_from_this()](const error_code& ec, std::size_t) {
+    if (self->phase_ != phase::reading) return;
+    if (ec) return self->hard_close();
+    self->read_some();
+  });
+}
+
+void session::on_parse_error(const error_code& ec) {
+  if (parser_->uri_too_long()) return protocol_error({problem_code::uri_too_long, {}});
+  if (ec == beast::http::error::body_limit)
+    return protocol_error(
+        {problem_code::body_too_large, "The body is larger than " + std::to_string(engine_->settings.body_bytes_max) + " bytes."});
+  if (ec == beast::http::error::header_limit) {
+    // Which of the two limits: has the request line come to its end?
+    const std::string_view seen(static_cast<const char*>(buffer_.data().data()), buffer_.size());
+    const bool line_open = message_bytes_ == 0 && seen.find('\n') == std::string_view::npos;
+    return protocol_error({line_open ? problem_code::uri_too_long : problem_code::headers_too_large, {}});
+  }
+  protocol_error({problem_code::bad_request, "The request cannot be read: " + ec.message() + "."});
+}
+
+void session::protocol_error(problem p) {
+  engine_->recorder.bad_requests.add();
+  at_ = nullptr;
+  begin_request();
+  p.close = true;
+  write(render(p, request_));
+}
+
+void session::begin_request() {
+  started_ = steady::now();
+  route_ = unmatched;
+  request_.now = wall_clock();
+  request_.ticks_ms = std::chrono::duration_cast<std::chrono::milliseconds>(started_.time_since_epoch()).count();
+  read_forwarded(request_, engine_->trusted);
+  caller_span_ = engine_->recorder.begin_trace(request_, id_state_);
+}
+
+void session::handle() {
+  begin_request();
+  keep_alive_ = parser_->keep_alive();
+  if (is_sent_to_https_) {
+    response there{308, {}, {}, {}, true};
+    return write(std::move(there.header("Location", base_url(request_, {}) + request_.target)));
+  }
+  at_ = engine_->systems.find(request_.target);
+  if (const auto refused = check_rate_limit()) return write(render(*refused, request_));
+  if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
+  local_read_lag_ms_.reset();
+  if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
+  if (request_.crema_read != "local") return await_linearizable();
+  local_read_lag_ms_ = at_->door.lag_ms();
+  route_reader();
+}
+
+std::optional<problem> session::check_rate_limit() {
+  if (!engine_->limiter.on()) return std::nullopt;
+  const auto prefix_size = at_ != nullptr ? at_->prefix.size() : 0;
+  const bool is_probe = request_.path().substr(prefix_size).starts_with("/actuator/health") && !tries_to_prove(request_);
+  if (is_probe) return std::nullopt;  // they must get through; a client that tries tokens there must not
+  return refuse_over_limit(engine_->limiter.take(client_address(request_, engine_->trusted), request_.ticks_ms), limits_);
+}
+
+// The leader decides commands, but whether their row is there for the sender, and as it was, is looked at here.
+bool session::reads_rows() const {
+  const bool looks_first =
+      !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() || tries_to_prove(request_);
+  const bool reads = is_reading(request_.verb) || (looks_first && request_.verb != method::post && request_.verb != method::options);
+  return reads && at_->reads_data(request_);
+}
+
+void session::await_linearizable() {
+  begin_waiting();
+  set_deadline_ms(engine_->settings.request_time_limit_ms);
+  const auto named = at_->item_in(request_);
+  if (named && named->is_all && is_reading(request_.verb) && at_->door.queries_wait(named->id)) {
+    auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
+      if (!row) return answer_waiting(render(row.why(), request_));
+      request_.fetched.emplace(std::move(*row));
+      carry_out(find_route());
+    });
+    return at_->door.fetch(named->of, named->id, std::move(take_row));
+  }
+  auto go = back_on_loop([this](const std::optional<rejection>& why) { why ? answer_waiting(render(*why, request_)) : route_reader(); });
+  named ? at_->door.await_linearizable_of(named->id, std::move(go)) : at_->door.await_linearizable(std::move(go));
+}
+
+// Of a request whose handler may read rows.
+void session::route_reader() {
+  const auto named = at_->item_in(request_);
+  if (!at_->door.queries_wait(named ? std::optional(named->id) : std::nullopt)) return carry_out(find_route());
+  begin_waiting();
+  no_deadline();  // the request stays as it is meanwhile
+  const auto work = [this] { return find_route(); };
+  off_loop(engine_->pool_for(at_->door), work, [this](action todo) { carry_out(std::move(todo)); });
+}
+
+action session::find_route() const {
+  return guarded([this] { return at_ != nullptr ? route(*at_, request_) : engine_->systems.route_above(request_); });
+}
+
+response session::failed(const std::exception& why) const {
+  if (const auto* const refused = dynamic_cast<const query_refused*>(&why)) return render(refused->why(), request_);
+  telemetry::log(telemetry::level::error, "a request failed", {{"what", why.what()}, {"trace", trace_id_text(request_.trace)}});
+  return render(problem{problem_code::internal, {}}, request_);
+}
+
+void session::carry_out(action a) {
+  if (!a.limits.empty()) limits_ = std::move(a.limits);
+  route_ = static_cast<route_id>((at_ != nullptr ? at_->first_route : 0) + a.route);
+  if (auto* ready = std::get_if<response>(&a.what)) return write(std::move(*ready));
+  auto place = engine_->open.enter(a.client != 0 ? a.client : client_at(client_address(request_, engine_->trusted)));
+  if (!place) return write(render(too_many_open(engine_->settings), request_));
+  place_ = std::move(*place);
+  if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
+  if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
+    return write(render(problem{problem_code::overloaded, "Too many requests wait for their answers.", {}, 1000}, request_));
+  counted_ = true;
+  engine_->recorder.in_flight.add(1);
+  begin_waiting();
+  if (auto* plan = std::get_if<ask_plan>(&a.what)) return ask(std::move(*plan));
+  no_deadline();
+  if (auto* plan = std::get_if<background_plan>(&a.what)) return run_in_background(std::move(*plan));
+  if (auto* plan = std::get_if<pieces_plan>(&a.what)) return answer_in_pieces(std::move(*plan));
+  operate(std::move(std::get<operation_plan>(a.what)));
+}
+
+void session::ask(ask_plan plan) {
+  set_deadline_ms(engine_->settings.request_time_limit_ms + 1000);
+  auto command = std::move(plan.command);
+  plan_.emplace(std::move(plan));
+  try {
+    at_->door.ask(std::move(command), back_on_loop([this](const command_answer& answer) { on_answer(answer); }));
+  } catch (const std::exception& e) { answer_waiting(failed(e)); }
+}
+
+void session::on_answer(const command_answer& answer) {
+  if (answer.refused && plan_->command.id && at_->door.queries_wait(plan_->command.id)) {  // to say why, its row may be read
+    no_deadline();
+    return run_in_background({[this, answer] { return answered(*at_, request_, *plan_, answer); }});
+  }
+  answer_waiting(guarded([&] { return answered(*at_, request_, *plan_, answer); }));
+}
+
+void session::run_in_background(background_plan plan) {
+  auto& pool = at_ != nullptr ? engine_->pool_for(at_->door) : *engine_->slow;
+  auto work = [this, run = std::move(plan.run)] { return guarded(run); };
+  off_loop(pool, std::move(work), [this](response r) { answer_waiting(std::move(r)); });
+}
+
+void session::operate(operation_plan plan) {
+  try {
+    plan.start(back_on_loop([this](const make_response& make) {
+      request_.has_left = socket_.has_left();
+      answer_waiting(guarded([&] { return make(request_); }));
+    }));
+  } catch (const std::exception& e) { answer_waiting(failed(e)); }
+}
+
+void session::begin_waiting() {
+  phase_ = phase::waiting;
+  ++turn_;
+}
+
+void session::stop_waiting() {
+  if (std::exchange(counted_, false)) {
+    engine_->in_flight.fetch_sub(1, std::memory_order_relaxed);
+    engine_->recorder.in_flight.add(-1);
+  }
+  ++turn_;
+}
+
+void session::answer_waiting(response r) {
+  stop_waiting();
+  write(std::move(r));
+}
+
+void session::write(response r, framing f) {
+  if (f == framing::length) {
+    const auto bytes_min = engine_->settings.compress_bytes_min;
+    const auto as = coding_for(r, request_, bytes_min);
+    validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as);
+    if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
+  }
+  send(std::move(r), f);
+}
+
+// A page of rows at once; what takes a millisecond and more, elsewhere.
+void session::encode(response r, coding as) {
+  constexpr std::size_t at_once_bytes_max = 65536;
+  const auto encoded = [as](response plain) {
+    plain.body = compress(as, plain.body);
+    plain.encoding = name_of(as);
+    return plain;
+  };
+  if (r.body.size() <= at_once_bytes_max) return send(guarded([&] { return encoded(std::move(r)); }), framing::length);
+  begin_waiting();
+  no_deadline();
+  auto work = [this, encoded, plain = std::move(r)]() mutable { return guarded([&] { return encoded(std::move(plain)); }); };
+  off_loop(*engine_->slow, std::move(work), [this](response made) { send(std::move(made), framing::length); });
+}
+
+void session::send(response r, framing f) {
+  phase_ = phase::writing;
+  status_ = r.status;
+  signed_in_or_out_ = std::move(r.signed_in_or_out);
+  engine_->recorder.record_span({request_, at_, route_, started_, status_}, caller_span_);
+  closing_ = r.close || !keep_alive_ || (engine_->draining() && buffer_.size() == 0 && !socket_.has_input());
+  head_.clear();
+  append_head(r, f);
+  if (request_.verb == method::head || r.status == 204 || r.status == 304) r.drop_content();
+  body_ = std::move(r.body);
+  const auto sent = r.constant.empty() ? std::string_view(body_) : r.constant;
+  body_bytes_ = sent.size();
+  set_deadline_ms(engine_->settings.write_timeout_ms);
+  const std::array<net::const_buffer, 2> parts{net::buffer(head_), net::buffer(sent)};
+  socket_.async_write(parts, [self = shared_from_this()](const error_code& ec, std::size_t) { self->on_written(ec); });
 }
 
 void session::append_head(const response& r, framing f) {
@@ -113,152 +451,32 @@ void session::append_head(const response& r, framing f) {
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
-  const auto keeper = read ? engine_->systems.kept_by(route_) : keepers::nobody;
-  if (f == framing::length) append_cache_lines(head_, keeper, r.never_changes, engine_->settings.compress_bytes_min > 0);
+  const auto policy = read ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
+  if (f == framing::length) append_cache_lines(head_, policy, r.never_changes, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
   if (const auto hsts_s = engine_->settings.hsts_s; hsts_s > 0 && socket_.encrypted())
     head_.append("Strict-Transport-Security: max-age=").append(std::to_string(hsts_s)).append("\r\n");
   head_.append(limits_).append(r.headers);
-  append_connection();
+  head_.append(closing_ ? "Connection: close\r\n" : "Connection: keep-alive\r\n");
+  // How long it stays, so that a client does not send its next request into a connection that is about to be closed.
+  if (const auto idle_s = std::min(idle_ms_max() / 1000, keep_alive_told_s_max); !closing_ && idle_s > 0)
+    head_.append("Keep-Alive: timeout=").append(std::to_string(idle_s)).append("\r\n");
   head_.append("\r\n");
-}
-
-// How long the connection stays, so that a client does not send its next request into one that is about to be closed.
-void session::append_connection() {
-  if (closing_) {
-    head_.append("Connection: close\r\n");
-    return;
-  }
-  const auto idle_s = std::min(engine_->idle_ms_max() / 1000, keep_alive_told_s_max);
-  head_.append("Connection: keep-alive\r\n");
-  if (idle_s > 0) head_.append("Keep-Alive: timeout=").append(std::to_string(idle_s)).append("\r\n");
-}
-
-void session::write(response r, framing f) {
-  if (f == framing::length) {
-    const auto bytes_min = engine_->settings.compress_bytes_min;
-    const auto as = coding_for(r, request_, bytes_min);
-    validate(r, request_, engine_->systems.kept_by(route_) != keepers::nobody, as);
-    if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
-  }
-  send(std::move(r), f);
-}
-
-// A page of rows at once; what takes a millisecond and more, elsewhere.
-void session::encode(response r, coding as) {
-  constexpr std::size_t at_once_bytes_max = 65536;
-  const auto encoded = [as](response plain) {
-    plain.body = compress(as, plain.body);
-    plain.encoding = name_of(as);
-    return plain;
-  };
-  if (r.body.size() <= at_once_bytes_max) return send(guarded([&] { return encoded(std::move(r)); }), framing::length);
-  phase_ = phase::waiting;
-  no_deadline();
-  net::post(*engine_->slow, [self = shared_from_this(), turn = ++turn_, encoded, plain = std::move(r)]() mutable {
-    auto made = self->guarded([&] { return encoded(std::move(plain)); });
-    net::post(self->socket_.get_executor(), [self, turn, made = std::move(made)]() mutable {
-      if (turn == self->turn_ && self->phase_ == phase::waiting) self->send(std::move(made), framing::length);
-    });
-  });
-}
-
-void session::send(response r, framing f) {
-  phase_ = phase::writing;
-  status_ = r.status;
-  signed_in_or_out_ = std::move(r.signed_in_or_out);
-  record_span(r.status);
-  closing_ = r.close;
-  closing_ = last_answer();
-  head_.clear();
-  append_head(r, f);
-  if (request_.verb == method::head || r.status == 204 || r.status == 304) r.drop_content();
-  body_ = std::move(r.body);
-  const auto sent = r.constant.empty() ? std::string_view(body_) : r.constant;
-  body_bytes_ = sent.size();
-  set_deadline_ms(engine_->settings.write_timeout_ms);
-  const std::array<net::const_buffer, 2> parts{net::buffer(head_), net::buffer(sent)};
-  socket_.async_write(parts, [self = shared_from_this()](const error_code& ec, std::size_t) { self->on_written(ec); });
-}
-
-http_exchange session::exchange_of(unsigned status) const {
-  http_exchange h;
-  h.method = name_of(request_.verb);
-  h.status = status;
-  h.version = request_.version;
-  const auto path = request_.path();
-  h.path = path;
-  std::string room;
-  if (const auto target = without_searched_values(request_.target, room); path.size() < target.size())
-    h.query = target.substr(path.size() + 1);
-  const auto at = address_of(request_);
-  h.scheme = at.scheme;
-  h.host = at.host;
-  h.port = at.port;
-  h.client = client_address(request_, engine_->trusted);
-  h.user_agent = request_.user_agent;
-  if (route_ != unmatched) h.route = engine_->systems.templates()[route_];
-  return h;
-}
-
-// From the request's last byte to its answer's way into the socket: how long the client takes to read is not the node's.
-void session::record_span(unsigned status) const {
-  auto* ring = at_ != nullptr ? at_->traces : nullptr;
-  if (ring == nullptr) return;
-  const auto micros = [](steady::duration d) { return std::chrono::duration_cast<std::chrono::microseconds>(d).count(); };
-  const auto took_us = micros(steady::now() - started_);
-  const bool failed = status >= 500;
-  if (!ring->wants(request_.trace.sampled, failed, took_us)) return;
-  const auto name = engine_->systems.span_name(request_.verb, route_);
-  if (name.empty()) return;
-  telemetry::span s;
-  s.context = request_.trace;
-  s.parent = caller_span_;
-  s.kind = "request";
-  s.what = name;
-  s.start_us = micros(started_.time_since_epoch());
-  s.duration_us = took_us;
-  s.failed = failed;
-  s.note = "status=" + std::to_string(status);
-  s.http = std::make_shared<const http_exchange>(exchange_of(status));
-  ring->record(std::move(s));
-}
-
-void session::account(unsigned status, std::uint64_t bytes) {
-  place_ = {};
-  const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(steady::now() - started_).count();
-  engine_->metrics.count(route_, request_.verb, status, static_cast<double>(micros) / 1e6);
-  if (status == 429) engine_->metrics.rate_limited.add();
-  if (status == 401 && tries_to_prove(request_))
-    engine_->limiter.charge(client_address(request_, engine_->trusted), refusal_weight - 1, request_.ticks_ms);
-  if (engine_->audit) note_for_audit(status);
-  std::string room;
-  const auto target = without_searched_values(request_.target, room);
-  telemetry::log_access(
-      {request_.remote_address, name_of(request_.verb), target, status, bytes, micros, traceparent_text(request_.trace).trace_id()});
-}
-
-// What changes the node, who signs in and out, and who was not let in.
-void session::note_for_audit(unsigned status) const {
-  const auto traits = engine_->systems.traits_of(route_);
-  const bool changes_node = has(traits, path_trait::changes_by_get) ||
-                            (has(traits, path_trait::is_operation) && !is_reading(request_.verb) && request_.verb != method::options);
-  if (!changes_node && !signed_in_or_out_ && status != 401 && status != 403) return;
-  const auto trace = trace_id_text(request_.trace);
-  const auto who = signed_in_or_out_ ? *signed_in_or_out_ : at_ == nullptr ? std::string() : at_->routes.name_of_caller(request_);
-  std::string room;
-  const auto target = without_searched_values(request_.target, room).substr(0, audited_target_max);
-  const identity::audit_entry entry{request_.now.ms, who,  client_address(request_, engine_->trusted), name_of(request_.verb), target,
-                                    status,          trace};
-  if (!engine_->audit->note(entry)) telemetry::log(telemetry::level::error, "the audit log cannot be written; look at the disk", {});
 }
 
 void session::on_written(const error_code& ec) {
   if (phase_ != phase::writing) return;
-  account(status_, body_bytes_);
+  account(body_bytes_);
   if (ec) return hard_close();
   if (closing_) return finish();
   next_request();
+}
+
+void session::account(std::uint64_t bytes) {
+  place_ = {};
+  if (status_ == 401 && tries_to_prove(request_))
+    engine_->limiter.charge(client_address(request_, engine_->trusted), refusal_weight - 1, request_.ticks_ms);
+  engine_->recorder.record_answer({request_, at_, route_, started_, status_}, bytes, signed_in_or_out_);
 }
 
 void session::finish() {
@@ -284,10 +502,7 @@ void session::linger() {
 
 void session::hard_close() {
   if (phase_ == phase::closed) return;
-  if (std::exchange(counted_, false)) {
-    engine_->in_flight.fetch_sub(1, std::memory_order_relaxed);
-    engine_->metrics.in_flight.add(-1);
-  }
+  stop_waiting();
   phase_ = phase::closed;
   place_ = {};
   leave_stream();
@@ -295,7 +510,13 @@ void session::hard_close() {
   timer_.cancel();
 }
 
-// ---- the watchdog
+// Many idle connections must not keep others out.
+std::uint32_t session::idle_ms_max() const noexcept {
+  const auto& settings = engine_->settings;
+  if (engine_->draining()) return settings.drain_idle_ms;
+  const bool crowded = engine_->connections.load(std::memory_order_relaxed) > settings.connections_max / 4 * 3;
+  return crowded ? std::min(settings.keep_alive_idle_ms, settings.request_read_timeout_ms) : settings.keep_alive_idle_ms;
+}
 
 void session::set_deadline(steady::time_point at) {
   deadline_ = at;
@@ -309,25 +530,20 @@ void session::arm(steady::time_point at) {
   timer_.async_wait([self = shared_from_this(), turn = ++timer_turn_](const error_code&) {
     if (turn != self->timer_turn_ || self->phase_ == phase::closed) return;
     self->armed_ = false;
-    self->on_watchdog();
+    steady::now() < self->deadline_ ? self->arm(self->deadline_) : self->expired();
   });
-}
-
-void session::on_watchdog() {
-  if (steady::now() < deadline_) return arm(deadline_);
-  expired();
 }
 
 void session::expired() {
   switch (phase_) {
-    case phase::greeting: engine_->metrics.timeouts_read.add(); return hard_close();
+    case phase::greeting: engine_->recorder.timeouts_read.add(); return hard_close();
     case phase::idle:
       // Arrived in this moment: the read is about to report it. Once, as the beginning of a TLS record may be all that ever comes.
       if (!std::exchange(has_grace_, true) && socket_.has_input()) return set_deadline_ms(linger_ms);
       return hard_close();  // no answer is on its way that lingering would save
-    case phase::reading: engine_->metrics.timeouts_read.add(); return protocol_error({problem_code::request_timeout, {}});
+    case phase::reading: engine_->recorder.timeouts_read.add(); return protocol_error({problem_code::request_timeout, {}});
     case phase::waiting: {
-      engine_->metrics.timeouts_answer.add();
+      engine_->recorder.timeouts_answer.add();
       problem p{problem_code::outcome_unknown, {}, {}, 1000};
       if (!plan_) p = {problem_code::overloaded, "Nothing was done: no majority of the nodes answers.", {}, 1000};
       p.close = true;
@@ -336,8 +552,8 @@ void session::expired() {
     case phase::stream_idle: return stream_step();
     case phase::writing:
     case phase::streaming:
-      engine_->metrics.timeouts_write.add();
-      if (phase_ == phase::writing) account(status_, body_bytes_);  // it was carried out
+      engine_->recorder.timeouts_write.add();
+      if (phase_ == phase::writing) account(body_bytes_);  // it was carried out
       return hard_close();
     case phase::lingering: return hard_close();
     case phase::closed: return;

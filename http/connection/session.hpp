@@ -9,12 +9,9 @@
 #pragma once
 
 #include <array>
+#include <boost/asio/post.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <memory>
-#include <optional>
-#include <string>
 
-#include "http/connection/engine.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/transport.hpp"
 
@@ -35,87 +32,89 @@ class session : public std::enable_shared_from_this<session> {
   enum class phase : std::uint8_t { greeting, idle, reading, waiting, writing, streaming, stream_idle, lingering, closed };
   using error_code = boost::system::error_code;
 
-  // session_reading.cpp
+  // Reading.
   void greet(std::shared_ptr<net::ssl::context> tls);
   void read_some();
   void on_bytes(const error_code& ec, std::size_t bytes);
+  void on_end_of_input();
+  void next_request();
   void parse();
   bool parse_step();       // true: go on parsing what is buffered
   bool header_complete();  // false: an answer or a 100 is on its way
   void write_continue();
-  void protocol_error(problem p);
   void on_parse_error(const error_code& ec);
-  void on_end_of_input();
-  bool next_request();  // false: nothing buffered, waiting for it
-  std::size_t buffer_bytes_max() const noexcept;
+  void protocol_error(problem p);
 
-  // session_handling.cpp
-  void handle();
-  bool reads_rows() const;
-  void wait_until_current();
-  void fetch_row(const router::item& named);
-  bool queries_wait() const;
-  void route_reader();
-  void route();
-  action find_route();
-  void take_route(action todo);
+  // Having the request carried out.
   void begin_request();
-  std::optional<response> refuse_for_load();
+  void handle();
+  std::optional<problem> check_rate_limit();
+  bool reads_rows() const;
+  void await_linearizable();
+  void route_reader();
+  action find_route() const;
+  response failed(const std::exception& why) const;
   void carry_out(action a);
   void ask(ask_plan plan);
+  void on_answer(const command_answer& answer);
   void run_in_background(background_plan plan);
   void operate(operation_plan plan);
-  void on_answer(std::uint64_t turn, const command_answer& answer);
-  void on_made(std::uint64_t turn, const make_response& make);
+  void begin_waiting();
   void stop_waiting();
   void answer_waiting(response r);
-  /// What to answer where it throws.
-  template <class Step>
-  std::optional<response> failure_of(Step step) {
-    try {
-      step();
-      return std::nullopt;
-    } catch (const query_refused& e) { return render(e.why(), request_); } catch (const std::exception& e) {
-      return failed(e);
-    }
-  }
-  template <class Make>
-  response guarded(Make make) {
-    response made;
-    if (auto failure = failure_of([&] { made = make(); })) return std::move(*failure);
-    return made;
-  }
-  response failed(const std::exception& why);
 
-  // session.cpp: writing
+  /// What `make` returns, or the answer to what it throws.
+  template <class Make>
+  std::invoke_result_t<Make&> guarded(Make&& make) const {
+    try {
+      return make();
+    } catch (const std::exception& e) { return failed(e); }
+  }
+  /// A callback for any thread, which calls `then` with its argument on the loop; not where it comes too late, as the client was told that
+  /// the outcome is unknown. It holds the session weakly: the runtime may keep it for longer than this server exists.
+  template <class Then>
+  auto back_on_loop(Then then) {
+    return [weak = weak_from_this(), turn = turn_, then](auto outcome) {
+      if (const auto self = weak.lock())
+        net::post(self->socket_.get_executor(), [weak, turn, then, outcome = std::move(outcome)]() mutable {
+          if (const auto s = weak.lock(); s && s->turn_ == turn && s->phase_ == phase::waiting) then(std::move(outcome));
+        });
+    };
+  }
+  /// Runs `work` in the pool, and `then` with its result on the loop, unless the session has gone on meanwhile. Holds the session.
+  template <class Work, class Then>
+  void off_loop(net::thread_pool& pool, Work work, Then then) {
+    net::post(pool, [self = shared_from_this(), turn = turn_, during = phase_, work = std::move(work), then]() mutable {
+      net::post(self->socket_.get_executor(), [self, turn, during, then, made = work()]() mutable {
+        if (self->turn_ == turn && self->phase_ == during) then(std::move(made));
+      });
+    });
+  }
+
+  // Writing.
   void write(response r, framing f = framing::length);
   void encode(response r, coding as);
   void send(response r, framing f);
   void append_head(const response& r, framing f);
-  void append_connection();
   void on_written(const error_code& ec);
-  void account(unsigned status, std::uint64_t bytes);
-  void note_for_audit(unsigned status) const;
-  void record_span(unsigned status) const;
-  http_exchange exchange_of(unsigned status) const;
-  bool last_answer();  // the connection ends after this one
-  void finish();       // half-close, then linger so that the client can read what was sent
+  void account(std::uint64_t bytes);
+  void finish();  // half-close, then linger so that the client can read what was sent
   void linger();
   void hard_close();
 
-  // session.cpp: the watchdog
+  // The watchdog.
+  std::uint32_t idle_ms_max() const noexcept;
   void set_deadline(steady::time_point at);
   void set_deadline_ms(std::uint32_t ms) { set_deadline(steady::now() + std::chrono::milliseconds(ms)); }
   void no_deadline() { set_deadline(steady::time_point::max()); }
   void arm(steady::time_point at);
-  void on_watchdog();
   void expired();
 
-  // stream.cpp
+  // Event streams and other long answers: stream.cpp.
   bool begin_stream(const response& head, bool ends_connection);
   void start_stream(stream_plan plan);
   void answer_in_pieces(pieces_plan plan);
-  response take_piece(response into, const piece_maker& next, bool& more) const;
+  std::pair<response, bool> take_piece(response into, const piece_maker& next) const;
   void next_piece();
   void stream_step();
   std::optional<event_page> read_page(const event_query& query) const;
@@ -151,15 +150,15 @@ class session : public std::enable_shared_from_this<session> {
   std::uint64_t turn_ = 0;                         // which request a late answer belongs to
   std::uint64_t timer_turn_ = 0;
   steady::time_point deadline_, armed_until_, started_;
-  std::uint64_t id_state_;                     // of the generator for span and trace ids
-  std::array<std::uint8_t, 8> caller_span_{};  // of the present request; all zero: it brought no trace
+  std::uint64_t id_state_;                    // of the generator for span and trace ids
+  request_telemetry::span_id caller_span_{};  // of the present request; all zero: it brought no trace
 
   std::string head_, body_;
   std::size_t body_bytes_ = 0;  // of the present answer, wherever they are
   std::string limits_;          // header lines: what the client has left
   std::array<char, 256> unwanted_{};
-  const mounts::mount* at_ = nullptr;  // the system that the present request is for; none: above them
-  route_id route_ = 0;                 // in engine_->systems.templates()
+  const site* at_ = nullptr;  // the system that the present request is for; none: above them
+  route_id route_ = 0;        // in engine_->systems.templates()
   unsigned status_ = 0;
   std::optional<std::string> signed_in_or_out_;  // who has, by the present answer
 

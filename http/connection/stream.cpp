@@ -1,11 +1,7 @@
 // The part of a session that sends events, and other long answers: a page is read, written, and only then the next is read, so a slow
 // client costs one page of memory. A following stream sleeps until the front door wakes it, or a heartbeat is due.
-#include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
-
 #include "base/telemetry/log.hpp"
 #include "http/connection/session.hpp"
-#include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
 
 namespace crema::http {
@@ -24,14 +20,14 @@ bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty()
 bool session::begin_stream(const response& head, bool ends_connection) {
   const auto framed = request_.version >= 11 ? framing::chunked : framing::end_of_connection;
   if (request_.verb == method::head) {
-    write({head.status, head.content_type, {}, head.headers, false}, framed);
+    write({head.status, head.content_type, {}, head.headers}, framed);
     return false;
   }
-  if (!engine::enter(engine_->streams, engine_->settings.event_streams_max)) {
+  if (!try_enter(engine_->streams, engine_->settings.event_streams_max)) {
     write(render(problem{problem_code::overloaded, "Too many streams are open.", {}, 5000}, request_));
     return false;
   }
-  engine_->metrics.streams.add(1);
+  engine_->recorder.streams.add(1);
   stream_ = std::make_unique<stream_state>();
   stream_->chunked = framed == framing::chunked;
   phase_ = phase::streaming;
@@ -45,7 +41,7 @@ bool session::begin_stream(const response& head, bool ends_connection) {
 void session::start_stream(stream_plan plan) {
   const bool rfc3339 = plan.times == time_form::rfc3339;
   const auto media = plan.sse ? (rfc3339 ? content::sse_rfc3339 : content::sse) : rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
-  response head{200, media, {}, std::string(stream_lines), false};
+  response head{200, media, {}, std::string(stream_lines)};
   head.header("Crema-History", std::string(at_->door.history()));
   if (plan.tells_place) head.header("Crema-From", place_of(at_->door, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
@@ -72,65 +68,60 @@ void session::start_stream(stream_plan plan) {
   stream_step();
 }
 
-response session::take_piece(response into, const piece_maker& next, bool& more) const {
-  const auto taken = next(into.body);
-  if (!taken) return render(taken.why(), request_);
-  more = *taken;
-  return into;
+// With whether there are more; after a failure there are none.
+std::pair<response, bool> session::take_piece(response into, const piece_maker& next) const {
+  try {
+    const auto more = next(into.body);
+    return more ? std::pair(std::move(into), *more) : std::pair(render(more.why(), request_), false);
+  } catch (const std::exception& e) { return {failed(e), false}; }
 }
 
 // What is one piece is an answer like any other.
 void session::answer_in_pieces(pieces_plan plan) {
   const auto pieces = std::make_shared<piece_maker>(std::move(plan.next));
-  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), turn = turn_, pieces, head = std::move(plan.head)]() mutable {
-    bool more = false;
-    auto first = self->guarded([&] { return self->take_piece(std::move(head), *pieces, more); });
-    net::post(self->socket_.get_executor(), [self, turn, pieces, more, first = std::move(first)]() mutable {
-      if (turn != self->turn_ || self->phase_ != phase::waiting) return;
-      if (!more) return self->answer_waiting(std::move(first));
-      self->stop_waiting();
-      first.headers.append(stream_lines);
-      if (!self->begin_stream(first, false)) return;
-      self->stream_->pieces = pieces;
-      self->body_ = std::move(first.body);
-      self->write_piece(false);
-    });
+  auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_piece(std::move(head), *pieces); };
+  off_loop(engine_->pool_for(at_->door), std::move(work), [this, pieces](std::pair<response, bool> taken) {
+    auto& [first, more] = taken;
+    if (!more) return answer_waiting(std::move(first));
+    stop_waiting();
+    first.headers.append(stream_lines);
+    if (!begin_stream(first, false)) return;
+    stream_->pieces = pieces;
+    body_ = std::move(first.body);
+    write_piece(false);
   });
 }
 
 void session::next_piece() {
   no_deadline();
-  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), pieces = stream_->pieces] {
-    bool more = false;
-    auto made = self->guarded([&] { return self->take_piece({}, *pieces, more); });
-    net::post(self->socket_.get_executor(), [self, more, made = std::move(made)]() mutable {
-      if (self->phase_ != phase::streaming || !self->stream_) return;
-      if (made.status != 200) return self->hard_close();  // without the last chunk: the client can tell that this is not the end
-      self->body_ = std::move(made.body);
-      self->write_piece(!more);
-    });
+  auto work = [this, pieces = stream_->pieces] { return take_piece({}, *pieces); };
+  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::pair<response, bool> taken) {
+    auto& [made, more] = taken;
+    if (made.status != 200) return hard_close();  // without the last chunk: the client can tell that this is not the end
+    body_ = std::move(made.body);
+    write_piece(!more);
   });
 }
 
 // A page of all events is found where the one before ended, so it is read here, on the io thread. One of chosen events, or of a history,
-// which leads backwards, may be far away: who is not at the end reads on in the background, where readers take turns.
+// which leads backwards, may be far away: a reader that is not at the end reads on in the background, where readers take turns.
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
   if (stream_->pieces) return next_piece();
   stream_->heartbeat_due = phase_ == phase::stream_idle;
   phase_ = phase::streaming;
   request_.now = wall_clock();
-  if (stream_->plan.follow && (engine_->draining() || !at_->routes.still_knows(request_))) return write_piece(true);
+  // A follower reads on only while its token counts, and it has not signed out.
+  if (stream_->plan.follow && (engine_->draining() || std::holds_alternative<problem>(at_->people.admit(request_))))
+    return write_piece(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
   const bool takes_time = (chooses(query) && stream_->behind) || at_->door.queries_wait(query.context ? query.id : std::nullopt);
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
   if (!takes_time) return stream_page(read_page(query));
   no_deadline();
-  net::post(engine_->pool_for(at_->door), [self = shared_from_this(), query = std::move(query)] {
-    auto found = self->read_page(query);
-    net::post(self->socket_.get_executor(), [self, found = std::move(found)]() mutable { self->stream_page(std::move(found)); });
-  });
+  auto work = [this, query = std::move(query)] { return read_page(query); };
+  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::optional<event_page> found) { stream_page(std::move(found)); });
 }
 
 // On any thread. Nothing: it failed, and was logged.
@@ -144,8 +135,7 @@ std::optional<event_page> session::read_page(const event_query& query) const {
 }
 
 void session::stream_page(std::optional<event_page> found) {
-  if (phase_ != phase::streaming || !stream_) return;  // the client has gone meanwhile
-  if (!found) return hard_close();                     // without the last chunk: the client can tell that this is not the end
+  if (!found) return hard_close();  // without the last chunk: the client can tell that this is not the end
   for (const auto& e : found->events) append_feed_entry(body_, at_->door, e, stream_->plan.sse, stream_->plan.times);
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
@@ -207,10 +197,10 @@ void session::stream_end() {
 
 void session::leave_stream() {
   if (!stream_) return;
-  account(status_, stream_->bytes);
+  account(stream_->bytes);
   stream_.reset();
   engine_->streams.fetch_sub(1, std::memory_order_relaxed);
-  engine_->metrics.streams.add(-1);
+  engine_->recorder.streams.add(-1);
 }
 
 // A follower that went away would otherwise be noticed only by the next write.

@@ -72,8 +72,7 @@ class transport {
   std::optional<net::ssl::stream<tcp_socket&>> tls_;
 };
 
-// TLS at the front door: from TLS 1.2 on, with forward secrecy and authenticated ciphers only. Internal to http/.
-
+/// From TLS 1.2 on, with forward secrecy and authenticated ciphers only.
 /// Null where the settings name no certificate. Throws std::invalid_argument, which names the setting.
 std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& settings);
 

@@ -1,20 +1,22 @@
-// What happened: event streams, of the whole system or of one aggregate, and causal trees.
+// What happened: event streams, of the whole system or of one aggregate, causal trees, and consumer groups with their batches.
+// docs/http.md.
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json.hpp"
+#include "behaviors/core/text.hpp"
+#include "http/feed/batches.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/handlers/other_nodes.hpp"
-#include "http/handlers/permissions.hpp"
-#include "http/message/negotiate.hpp"
-#include "http/resources/commands.hpp"
+#include "http/resources/feed.hpp"
 
 namespace crema::http {
 
 namespace {
 
-problem bad(std::string_view name, std::string detail) {
-  return {problem_code::bad_parameter, std::string(name) + ": " + std::move(detail), std::string(name)};
+std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
+  const auto* const hidden = c.who ? unreadable_context(*c.who, s.door.system(), context) : nullptr;
+  if (hidden == nullptr) return std::nullopt;
+  return not_allowed("Your roles do not let you read all events of " + hidden->name +
+                     ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
 }
 
 struct place {
@@ -56,7 +58,7 @@ std::optional<problem> read_position(const front_door& door, const request& r, c
   plan.follow = plan.sse;
   plan.times = asked_times(r.accept);
   if (const auto* text = target.parameter("follow")) {
-    if (*text != "true" && *text != "false") return bad("follow", "true or false is expected.");
+    if (*text != "true" && *text != "false") return bad_parameter("follow", "true or false is expected.");
     plan.follow = *text == "true";
   }
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
@@ -64,13 +66,13 @@ std::optional<problem> read_position(const front_door& door, const request& r, c
     plan.tells_place = r.last_event_id.empty();
   } else if (text != nullptr) {
     const auto from = parse_place(*text);
-    if (!from) return bad("from", "end, or " + std::string(place_expected));
+    if (!from) return bad_parameter("from", "end, or " + std::string(place_expected));
     plan.query.from = from->offset;
     plan.lost = why_lost(door, *from, from->offset);
   }
   if (!r.last_event_id.empty()) {
     const auto last = parse_place(r.last_event_id);
-    if (!last || last->offset == std::numeric_limits<std::uint64_t>::max()) return bad("Last-Event-ID", std::string(place_expected));
+    if (!last || last->offset == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
     plan.query.from = last->offset + 1;
     plan.lost = why_lost(door, *last, last->offset + 1);
   }
@@ -83,20 +85,147 @@ std::optional<problem> read_filters(const system_declaration& system, const uri&
     std::vector<std::string_view> known;
     for (const auto& c : system.contexts)
       for (const auto& h : c.events) known.push_back(h.type->name);
-    if (std::find(known.begin(), known.end(), *text) == known.end()) {
-      const auto suggestion = nearest(*text, known);
-      return bad("type",
-                 "there is no event '" + *text + "'." + (suggestion.empty() ? "" : " Did you mean '" + std::string(suggestion) + "'?"));
-    }
+    if (std::ranges::count(known, *text) == 0)
+      return bad_parameter("type", "there is no event '" + *text + "'." + did_you_mean(*text, known));
     plan.query.type = *text;
   }
   if (auto p = read_context(system, target, plan.query.context)) return p;
   if (const auto* text = target.parameter("id"); text != nullptr) {
     const auto id = parse_id(*text);
-    if (!id) return bad("id", "a positive number is expected.");
+    if (!id) return bad_parameter("id", "a positive number is expected.");
     plan.query.id = id;
   }
   return std::nullopt;
+}
+
+using nlohmann::json;
+
+constexpr const char* name_expected = "a name of 1 to 255 bytes of UTF-8 without control characters is expected.";
+
+// Kafka's clients are told these names, too, and take only UTF-8.
+bool is_usable_name(const std::string& name) { return feed::is_group_name(name) && is_utf8(name); }
+
+// The feed drops work that fails. Its request is answered even so.
+class feed_answer {
+ public:
+  explicit feed_answer(std::function<void(make_response)> done) : done_(std::move(done)) {}
+  ~feed_answer() {
+    if (done_) refuse({rejection_kind::stopped, "The events could not be read; ask again.", {}, 1000});
+  }
+  void give(response made) {
+    std::exchange(done_, nullptr)([made = std::move(made)](const request&) { return made; });
+  }
+  void refuse(rejection why) {
+    std::exchange(done_, nullptr)([why = std::move(why)](const request& r) { return render(why, r); });
+  }
+
+ private:
+  std::function<void(make_response)> done_;
+};
+using feed_answer_ptr = std::shared_ptr<feed_answer>;
+
+feed::completion without_content(const feed_answer_ptr& answer) {
+  return [answer](const std::optional<rejection>& why) { why ? answer->refuse(*why) : answer->give({204}); };
+}
+
+// On the feed's thread of the node that coordinates. `r` is what another node is asked.
+operation_plan at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
+  auto& first = s.door.shards().empty() ? s.door : *s.door.shards().front();
+  if (is_answered_elsewhere(first, r)) return ask_leader(first, r, s.base(r));
+  return operation_plan{[&s, work = std::move(work)](std::function<void(make_response)> done) {
+    s.topics->post([work, answer = std::make_shared<feed_answer>(std::move(done))] { work(answer); });
+  }};
+}
+
+operation_plan acknowledgement(const site& s, const request& r, const std::string& name, const feed::receipt& receipt) {
+  return at_coordinator(s, r, [&at = *s.topics, name, receipt](const feed_answer_ptr& answer) {
+    feed::acknowledge(at, name, receipt, without_content(answer));
+  });
+}
+
+// Ends the lease, and takes the events out of the answer. The lease may be at another node: only the answer tells of it.
+void hand_back(const site& s, const std::string& name, request r, response& batch) {
+  constexpr std::string_view before = "Crema-Receipt: ";
+  const auto line = batch.headers.find(before);
+  if (line == std::string::npos) return;
+  const auto first = line + before.size(), end = batch.headers.find("\r\n", first);
+  auto receipt = feed::parse_receipt(batch.headers.substr(first, end - first), s.topics->topics());
+  if (!receipt) return;
+  receipt->next = receipt->first;
+  batch.headers.erase(line, end + 2 - line);
+  batch.body.clear();
+  r.verb = method::post;
+  r.target = "/events/acknowledgements";
+  r.body = dump_json(json{{"group", name}, {"receipt", feed::to_text(*receipt)}});
+  acknowledgement(s, r, name, *receipt).start([](const make_response&) {});
+}
+
+// Else a reader that has left while it waited would keep a partition from the others for feed.acknowledgeMs.
+operation_plan unless_reader_leaves(const site& s, const std::string& name, operation_plan taking) {
+  return {[&s, name, taking = std::move(taking)](const std::function<void(make_response)>& done) {
+    taking.start([&s, name, done](const make_response& make) {
+      done([&s, name, make](const request& now) {
+        auto batch = make(now);
+        if (now.has_left) hand_back(s, name, now, batch);
+        return batch;
+      });
+    });
+  }};
+}
+
+std::size_t system_in_feed(const site& s) { return s.topics->topics().find(s.door.system().name)->system; }
+
+template <class Number>
+std::optional<problem> read_bounded(const uri& target, const char* name, std::uint64_t least, std::uint64_t most, Number& into) {
+  const auto* const text = target.parameter(name);
+  if (text == nullptr) return std::nullopt;
+  const auto n = parse_number(*text);
+  if (!n || *n < least || *n > most) return bad_parameter(name, std::to_string(least) + " to " + std::to_string(most) + " is expected.");
+  into = static_cast<Number>(*n);
+  return std::nullopt;
+}
+
+std::optional<problem> read_batch_request(const site& s, const call& c, feed::batch_request& wanted) {
+  for (const auto* const name : {"from", "follow", "type", "id"})
+    if (c.target.parameter(name) != nullptr)
+      return bad_parameter(name, "a group gets all events of a system or a context, from where it stands; leave this out.");
+  if (!c.r.last_event_id.empty()) return bad_parameter("Last-Event-ID", "the node keeps a group's place; leave this out.");
+  wanted.group_name = *c.target.parameter("group");
+  if (!is_usable_name(wanted.group_name)) return bad_parameter("group", name_expected);
+  const auto* const reader = c.target.parameter("member");
+  wanted.reader = reader != nullptr ? *reader : "unnamed";
+  if (!is_usable_name(wanted.reader)) return bad_parameter("member", name_expected);
+  std::optional<std::uint16_t> context;
+  if (auto p = read_context(s.door.system(), c.target, context)) return p;
+  wanted.of = s.topics->topics().find(s.door.system().name + (context ? "." + s.door.system().contexts[*context].name : ""));
+  if (wanted.of == nullptr || wanted.of->key != wanted.of->name)
+    return problem{problem_code::conflict, "context: it has only views, and so no events; choose another one.", "context"};
+  if (auto p = read_bounded(c.target, "size", 1, s.settings.page_size_max, wanted.events_max)) return p;
+  if (auto p = read_bounded(c.target, "waitMs", 0, static_cast<std::uint64_t>(s.topics->settings().wait_ms_max), wanted.wait_ms)) return p;
+  return refuse_events(s, c, wanted.of->context);
+}
+
+action answer_batch(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return not_found(c->r);
+  feed::batch_request wanted;
+  if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
+  // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
+  const auto times = c->r.from_node && c->target.parameter("rfc3339") != nullptr ? time_form::rfc3339 : asked_times(c->r.accept);
+  auto passed_on = c->r;
+  if (times == time_form::rfc3339) passed_on.target += "&rfc3339=true";
+  const auto media = times == time_form::rfc3339 ? content::ndjson_rfc3339 : content::ndjson;
+  if (c->r.verb == method::head) return response{200, media};  // nobody would get the batch
+  wanted.append = [&door = s.door, times](std::string& body, const stored_event& e) { append_feed_entry(body, door, e, false, times); };
+  auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &door = s.door, wanted, media](const feed_answer_ptr& answer) {
+    feed::take_batch(from, wanted, [&door, answer, media](result<feed::batch> taken) {
+      if (!taken) return answer->refuse(taken.why());
+      response made{200, media, std::move(taken->body)};
+      made.header("Crema-History", door.history());
+      if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
+      answer->give(std::move(made));
+    });
+  });
+  return wanted.wait_ms == 0 ? std::move(taking) : unless_reader_leaves(s, wanted.group_name, std::move(taking));
 }
 
 }  // namespace
@@ -105,7 +234,7 @@ std::optional<problem> read_context(const system_declaration& system, const uri&
   const auto* name = target.parameter("context");
   if (name == nullptr) return std::nullopt;
   const auto* found = system.find_context(*name);
-  if (found == nullptr) return bad("context", "there is no context '" + *name + "'.");
+  if (found == nullptr) return bad_parameter("context", "there is no context '" + *name + "'.");
   context = found->index;
   return std::nullopt;
 }
@@ -113,11 +242,12 @@ std::optional<problem> read_context(const system_declaration& system, const uri&
 action answer_events(const site& s, const call_ptr& c) {
   if (c->target.parameter("group") != nullptr) return answer_batch(s, c);
   for (const auto* const name : {"member", "size", "waitMs"})
-    if (c->target.parameter(name) != nullptr) return render(bad(name, "this is for a consumer group; add group, or leave it out."), c->r);
+    if (c->target.parameter(name) != nullptr)
+      return render(bad_parameter(name, "this is for a consumer group; add group, or leave it out."), c->r);
   stream_plan plan;
   if (auto p = read_filters(s.door.system(), c->target, plan)) return render(*p, c->r);
   if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);
-  if (auto p = refuse_events(s, *c, plan.query)) return render(*p, c->r);
+  if (auto p = refuse_events(s, *c, plan.query.context)) return render(*p, c->r);
   return plan;
 }
 
@@ -150,8 +280,51 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (is_answered_elsewhere(door, c->r)) return ask_leader(door, c->r, s.base(c->r));
   return background_plan{[&s, c, &entry, id] {
     const auto tree = s.door.causal_tree(entry.ref.index, id);
-    return tree.is_null() ? render(no_such_resource(), c->r) : json_response(200, dump_json(tree));
+    return tree.is_null() ? render(no_such_resource(), c->r) : json_document(tree);
   }};
+}
+
+action acknowledge_batch(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return not_found(c->r);
+  const auto parsed = parse_body(c->r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
+  const auto name = identity::text_at(std::get<json>(parsed), "group");
+  if (!is_usable_name(name)) return render(invalid_field("group", name_expected), c->r);
+  const auto receipt = feed::parse_receipt(identity::text_at(std::get<json>(parsed), "receipt"), s.topics->topics());
+  if (!receipt || receipt->of->system != system_in_feed(s))
+    return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, as it came."), c->r);
+  if (const auto p = refuse_events(s, *c, receipt->of->context)) return render(*p, c->r);
+  if (!s.door.history().empty() && receipt->history != s.door.history())
+    return render(problem{problem_code::place_lost, "The receipt is of another history: the data were restored. Take a new batch."}, c->r);
+  return acknowledgement(s, c->r, name, *receipt);
+}
+
+action answer_groups(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return json_response(200, "[]");
+  return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s)](const feed_answer_ptr& answer) {
+    feed::report_groups(of, system,
+                        [answer](const result<json>& all) { all ? answer->give(json_document(*all)) : answer->refuse(all.why()); });
+  });
+}
+
+action delete_group(const site& s, const call_ptr& c) {
+  if (s.topics == nullptr) return render(rejection::no_such("group"), c->r);
+  return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s), name = (*c)[2]](const feed_answer_ptr& answer) {
+    feed::remove_group(of, system, name, without_content(answer));
+  });
+}
+
+// Nodes ask each other for this, too: app/kafka/requests.cpp.
+action answer_kafka(const site& s, const call_ptr&) {
+  json told{{"address", ""}, {"leads", json::array()}, {"topics", json::array()}};
+  if (s.topics != nullptr) {
+    const auto system = system_in_feed(s);
+    told["address"] = s.topics->kafka_address();
+    told["leads"] = s.topics->systems()[system].led_shards();
+    for (const auto& t : s.topics->topics().all())
+      if (t.system == system) told["topics"].push_back({{"name", t.name}, {"partitions", t.partitions()}});
+  }
+  return json_document(told);
 }
 
 }  // namespace crema::http

@@ -1,69 +1,79 @@
-// What answers the paths, by the file that it is in. Which path is whose: paths.cpp, and answer_resource() for the collections. Before one
-// of them is called, the router has found that who asks may ask, by a method that the path takes.
+// What answers the paths, by the file that it is in. Which path is whose: paths.cpp, and router.cpp for the collections. Before a handler
+// is called, the router has let the sender in. A row that the sender may not read is 404, so nobody learns that it is there.
 #pragma once
 
-#include "http/handlers/site.hpp"
+#include "behaviors/core/json.hpp"
+#include "http/access/scope.hpp"
+#include "http/handlers/router.hpp"
 
 namespace crema::http {
 
+inline action on_route(route_id route, action todo) {
+  todo.route = route;
+  return todo;
+}
+inline response json_document(const nlohmann::json& document) { return json_response(200, dump_json(document)); }
+inline response not_found(const request& r, std::string detail = "There is no such path.") {
+  return render(problem{problem_code::not_found, std::move(detail)}, r);
+}
 inline problem no_such_resource() { return {problem_code::not_found, "There is no such resource."}; }
+inline problem roles_do_not_allow() { return not_allowed("Your roles do not allow this."); }
+/// "2026-12-21T11:00:00.000Z"
+inline std::string utc_text(timestamp t) {
+  auto text = to_iso_text(t);
+  return text.replace(text.rfind('+'), std::string::npos, "Z");
+}
 
-// collections.cpp
-action answer_resource(const site& s, const call_ptr& c, const resource_entry& entry);
-/// What became of a command.
-response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
+// router.cpp
+/// Why this request may not look at the node itself; nothing: it may.
+std::optional<problem> refuse_operator(const site& s, const request& r);
+
+// paths.cpp
+std::span<const fixed_path> fixed_paths() noexcept;
+/// `slug`: of one kind; nullptr: all of them.
+response describe_problems(const request& r, const std::string* slug);
+
+// commands.cpp
+/// `id` is absent for a POST to the collection. The method decides on the verb; 405 where the resource does not offer it.
+action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id);
+/// The body as a JSON object: content type, depth, UTF-8 and form are checked. `discarded` JSON is never returned.
+std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t depth_max);
+
+// queries.cpp
+action read_collection(const site& s, const call_ptr& c, const resource_entry& entry);
+action read_item(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
+action read_search(const site& s, const call_ptr& c, const resource_entry& entry);
+bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
+bool may_read_all(const call& c, const resource_entry& entry);
 
 // events.cpp
 action answer_events(const site& s, const call_ptr& c);
 action answer_history_of(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
 action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
-/// Sets the context that the parameter `context` names, if it is there. The problem if there is no such context.
-std::optional<problem> read_context(const system_declaration& system, const uri& target, std::optional<std::uint16_t>& context);
-
-// groups.cpp
-action answer_batch(const site& s, const call_ptr& c);
 action acknowledge_batch(const site& s, const call_ptr& c);
 action answer_groups(const site& s, const call_ptr& c);
 action delete_group(const site& s, const call_ptr& c);
 action answer_kafka(const site& s, const call_ptr& c);
+/// Sets the context that the parameter `context` names, if it is there. The problem if there is no such context.
+std::optional<problem> read_context(const system_declaration& system, const uri& target, std::optional<std::uint16_t>& context);
 
-// documents.cpp
-action answer_root(const site& s, const call_ptr& c);
-action answer_profiles(const site& s, const call_ptr& c);
-action answer_profile(const site& s, const call_ptr& c);
-action answer_openapi(const site& s, const call_ptr& c);
-action answer_problems(const site& s, const call_ptr& c);
-/// `slug`: of one kind; nullptr: all of them.
-response describe_problems(const request& r, const std::string* slug);
-action answer_page(const site& s, const call_ptr& c);
-
-// session.cpp, issuer_sign_in.cpp
+// sign_in.cpp
 action answer_session(const site& s, const call_ptr& c);
 action begin_at_issuer(const site& s, const call_ptr& c);
 action end_at_issuer(const site& s, const call_ptr& c);
 
-// operations.cpp
-action answer_health(const site& s, const call_ptr& c);
-action answer_info(const site& s, const call_ptr& c);
-action answer_metrics(const site& s, const call_ptr& c);
-action answer_figures(const site& s, const call_ptr& c);
-action answer_settings(const site& s, const call_ptr& c);
-action answer_permissions(const site& s, const call_ptr& c);
-/// front_door::inspect() with the end of the path.
-action inspect(const site& s, const call_ptr& c);
-action answer_cluster(const site& s, const call_ptr& c);
-action answer_holds(const site& s, const call_ptr& c);
-action answer_outbox(const site& s, const call_ptr& c);
-action answer_traces(const site& s, const call_ptr& c);
-
-// management.cpp
-action change_node(const site& s, const call_ptr& c);
-action switch_context(const site& s, const call_ptr& c);
-action resolve_dead_letter(const site& s, const call_ptr& c);
-action start_backup(const site& s, const call_ptr& c);
-action answer_faults(const site& s, const call_ptr& c);
-action answer_fault(const site& s, const call_ptr& c);
-action answer_is_healthy(const site& s, const call_ptr& c);
-action make_zombie(const site& s, const call_ptr& c);
+// other_nodes.cpp
+/// Whether another node has to answer; a request that came from one is answered here, or refused.
+bool is_answered_elsewhere(const front_door& door, const request& r);
+/// The leader's answer. `base`: what links in it begin with.
+operation_plan ask_leader(front_door& door, const request& r, std::string base);
+/// Answers a path that only a leader can: here, by the leader, or by those of all shards, added up.
+action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path);
+/// The spans of all nodes: a request's own is where it was sent, those of the actors are where they run.
+operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id);
+/// `found`: as front_door::traces has it.
+response show_spans(const nlohmann::json& found, const request& r);
+/// What another node asks. On a thread that may wait.
+void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done);
 
 }  // namespace crema::http

@@ -1,5 +1,5 @@
-#include "http/handlers/other_nodes.hpp"
-
+// Where several nodes serve a system, only the one that leads knows its actors. So what operators ask about them goes there, from whichever
+// node they asked, and is answered there as if it had come over HTTP.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -10,7 +10,6 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/handlers/router.hpp"
 
 namespace crema::http {
 
@@ -20,11 +19,10 @@ using nlohmann::json;
 
 constexpr std::size_t spans_max = 1000;
 
-// A response's content type is a constant.
-std::string_view content_of(std::string_view type) {
+response as_it_came(const node_answer& a) {
   constexpr std::array known{content::json, content::problem, content::ndjson, content::ndjson_rfc3339};
-  const auto at = std::find(known.begin(), known.end(), type);
-  return at == known.end() ? std::string_view() : *at;
+  const auto at = std::find(known.begin(), known.end(), a.content_type);  // a response's is a constant
+  return {a.status, at == known.end() ? std::string_view() : *at, a.body, a.headers};
 }
 
 node_request asked_by(const request& r, std::string base) { return {std::string(name_of(r.verb)), r.target, r.body, std::move(base)}; }
@@ -33,12 +31,6 @@ method method_named(std::string_view name) {
   for (std::size_t m = 0; m < method_count; ++m)
     if (name_of(static_cast<method>(m)) == name) return static_cast<method>(m);
   return method::other;
-}
-
-response carry_out(const action& todo, const request& r) {
-  if (const auto* ready = std::get_if<response>(&todo.what)) return *ready;
-  if (const auto* plan = std::get_if<background_plan>(&todo.what)) return plan->run();
-  return not_found(r, "Nodes do not ask each other for this.");
 }
 
 // Of the same thing in two shards. What is counted is added up; of states, the one that is out of order counts.
@@ -72,7 +64,6 @@ response add_up(std::vector<std::optional<result<node_answer>>> answers, const r
   // What some shards have removed at an earlier try, others may still have.
   const auto is_gone = [&](const auto& a) { return now.verb == method::remove && *a && (*a)->status == 404; };
   if (!std::all_of(answers.begin(), answers.end(), is_gone)) std::erase_if(answers, is_gone);
-  const auto as_it_came = [](const node_answer& a) { return response{a.status, content_of(a.content_type), a.body, a.headers, false}; };
   json all;
   for (const auto& a : answers) {
     if (!*a) return render(a->why(), now);
@@ -83,31 +74,10 @@ response add_up(std::vector<std::optional<result<node_answer>>> answers, const r
     const auto document = json_or_discarded((*a)->body);
     all.is_null() ? void(all = document) : merge(all, document);
   }
-  return json_response(200, dump_json(all));
+  return json_document(all);
 }
 
-json spans_in(const json& document) {
-  const auto spans = document.is_object() ? document.find("spans") : document.end();
-  return spans != document.end() && spans->is_array() ? *spans : json::array();
-}
-
-}  // namespace
-
-response show_spans(const json& found, const request& r) {
-  return found.empty() ? not_found(r, "There is no such trace in the ring of recent ones.") : json_response(200, dump_json(found));
-}
-
-operation_plan ask_leader(front_door& door, const request& r, std::string base) {
-  return {[&door, asked = asked_by(r, std::move(base))](std::function<void(make_response)> done) {
-    door.others()->ask_leader(asked, [done = std::move(done)](const result<node_answer>& a) {
-      done([a](const request& now) {
-        if (!a) return render(a.why(), now);
-        return response{a->status, content_of(a->content_type), a->body, a->headers, false};
-      });
-    });
-  }};
-}
-
+// Where the data are in several shards: what all their leaders say, added up. The first refusal, where there is one.
 operation_plan ask_each_shard(front_door& door, const request& r, const std::string& base) {
   return {[&door, asked = asked_by(r, base)](const std::function<void(make_response)>& done) {
     struct gathering {
@@ -132,6 +102,47 @@ operation_plan ask_each_shard(front_door& door, const request& r, const std::str
   }};
 }
 
+json spans_in(const json& document) {
+  const auto spans = document.is_object() ? document.find("spans") : document.end();
+  return spans != document.end() && spans->is_array() ? *spans : json::array();
+}
+
+}  // namespace
+
+bool is_answered_elsewhere(const front_door& door, const request& r) {
+  const auto* const others = door.others();
+  return others != nullptr && !r.from_node && others->lead();
+}
+
+response show_spans(const json& found, const request& r) {
+  return found.empty() ? not_found(r, "There is no such trace in the ring of recent ones.") : json_document(found);
+}
+
+operation_plan ask_leader(front_door& door, const request& r, std::string base) {
+  return {[&door, asked = asked_by(r, std::move(base))](std::function<void(make_response)> done) {
+    door.others()->ask_leader(asked, [done = std::move(done)](const result<node_answer>& a) {
+      done([a](const request& now) { return a ? as_it_came(*a) : render(a.why(), now); });
+    });
+  }};
+}
+
+action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path) {
+  const auto& r = c->r;
+  const auto* const asked = c->target.parameter("shard");
+  if (!s.shards.empty() && asked == nullptr) {
+    const bool has_own_number = path.path.find("{id}") != std::string_view::npos || has(path.traits, path_trait::is_fault);
+    const bool changes_one = !is_reading(r.verb) && has_own_number;
+    if (!changes_one) return ask_each_shard(s.door, r, base_url(r, {}));
+  }
+  const auto shard = asked == nullptr ? std::nullopt : parse_number(*asked);
+  if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
+    return render(
+        bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) + " is expected, as each shard has numbers of its own here."),
+        r);
+  const auto& at = s.shards.empty() ? s : *s.shards[*shard];
+  return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);
+}
+
 operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id) {
   return {[&door, asked = asked_by(r, {}), trace_id = std::move(trace_id)](std::function<void(make_response)> done) {
     auto own = spans_in(door.traces(trace_id));
@@ -151,7 +162,7 @@ operation_plan ask_all_for_spans(front_door& door, const request& r, std::string
   }};
 }
 
-void answer_node(const router& routes, const node_request& asked, const std::function<void(node_answer)>& done) {
+void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done) {
   const auto r = std::make_shared<request>();
   r->verb = method_named(asked.method);
   r->target = asked.target;
@@ -161,11 +172,15 @@ void answer_node(const router& routes, const node_request& asked, const std::fun
   r->from_node = true;
   const auto tell = [r, done](const response& a) { done({a.status, std::string(a.content_type), a.headers, a.body}); };
   try {
-    const auto todo = routes.route(*r);
+    const auto todo = route(s, *r);
     if (const auto* operation = std::get_if<operation_plan>(&todo.what))
       operation->start([r, tell](const make_response& make) { tell(make(*r)); });
+    else if (const auto* plan = std::get_if<background_plan>(&todo.what))
+      tell(plan->run());
+    else if (const auto* ready = std::get_if<response>(&todo.what))
+      tell(*ready);
     else
-      tell(carry_out(todo, *r));
+      tell(not_found(*r, "Nodes do not ask each other for this."));
   } catch (const query_refused& e) { tell(render(e.why(), *r)); } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "what another node asked failed", {{"what", e.what()}, {"target", asked.target}});
     tell(render(problem{problem_code::internal, {}}, *r));

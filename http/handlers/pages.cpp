@@ -1,12 +1,7 @@
 #include "http/handlers/pages.hpp"
 
-#include <algorithm>
-#include <array>
-
-#include "http/message/compression.hpp"
-#include "http/message/etag.hpp"
-#include "http/message/negotiate.hpp"
 #include "http/message/problem.hpp"
+#include "http/message/representation.hpp"
 
 namespace crema::http {
 
@@ -21,22 +16,23 @@ constexpr std::string_view guarding_lines =
     "font-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
     "X-Content-Type-Options: nosniff\r\nReferrer-Policy: same-origin\r\nX-Frame-Options: DENY\r\n";
 
-constexpr std::array<std::pair<std::string_view, std::string_view>, 11> types{{{".html", html},
-                                                                               {".js", "text/javascript;charset=UTF-8"},
-                                                                               {".css", "text/css;charset=UTF-8"},
-                                                                               {".svg", "image/svg+xml"},
-                                                                               {".json", "application/json"},
-                                                                               {".webmanifest", "application/manifest+json"},
-                                                                               {".woff2", "font/woff2"},
-                                                                               {".png", "image/png"},
-                                                                               {".ico", "image/x-icon"},
-                                                                               {".txt", content::text},
-                                                                               {".map", "application/json"}}};
+constexpr std::pair<std::string_view, std::string_view> types[] = {{".html", html},
+                                                                   {".js", "text/javascript;charset=UTF-8"},
+                                                                   {".css", "text/css;charset=UTF-8"},
+                                                                   {".svg", "image/svg+xml"},
+                                                                   {".json", "application/json"},
+                                                                   {".webmanifest", "application/manifest+json"},
+                                                                   {".woff2", "font/woff2"},
+                                                                   {".png", "image/png"},
+                                                                   {".ico", "image/x-icon"},
+                                                                   {".txt", content::text},
+                                                                   {".map", "application/json"}};
 
 // Empty: by its name this is no file.
 std::string_view type_of(std::string_view name) noexcept {
-  const auto at = std::find_if(types.begin(), types.end(), [&](const auto& t) { return name.ends_with(t.first); });
-  return at == types.end() ? std::string_view() : at->second;
+  for (const auto& [ending, type] : types)
+    if (name.ends_with(ending)) return type;
+  return {};
 }
 
 // "app-5QZ3K2AB.js": what is in it never changes under this name.
@@ -65,11 +61,6 @@ std::string with_prefix(std::string page, std::string_view prefix) {
 std::string with_value(std::string page, std::string_view named, std::string_view value) {
   if (const auto at = page.find(named); at != std::string::npos) page.insert(at + named.size(), value);
   return page;
-}
-
-response redirect(std::string_view to) {
-  response there{302, {}, {}, {}, false};
-  return std::move(there.header("Location", to));
 }
 
 }  // namespace
@@ -101,11 +92,11 @@ response pages::answer(const request& r, std::span<const std::string> below, con
   if (const auto found = files_.find(name); found != files_.end() && name != index_name) return send(found->second, r);
   // A script of an older build must not be answered with a page.
   if (name != index_name && !type_of(name).empty()) return missing("The pages have no such file; load them anew.");
-  return {200, html, with_prefix(index_, prefix), std::string(guarding_lines), false};
+  return {200, html, with_prefix(index_, prefix), std::string(guarding_lines)};
 }
 
 response pages::send(const served_file& f, const request& r) const {
-  response answer{200, f.type, {}, std::string(guarding_lines), false};
+  response answer{200, f.type, {}, std::string(guarding_lines)};
   answer.tag = f.tag;
   answer.never_changes = f.is_immutable;
   answer.constant = f.file->plain;

@@ -2,7 +2,7 @@
 //
 // The pages have routes of their own, so index.html answers for each path that is no file. Written into it are what stands
 // before "/ui/" where the node is asked (a system's prefix, a proxy's), and in data-system="" and data-time-zone="" which system is served
-// and where, as who has not signed in may not ask for that. Immutable; any thread.
+// and where, as a browser that has not signed in may not ask for that. Immutable; any thread.
 #pragma once
 
 #include <span>
@@ -17,12 +17,11 @@ namespace crema::http {
 
 class pages {
  public:
-  /// `compresses`: whether files may go out in gzip.
   pages(const server_settings& settings, std::string_view system);
 
   /// `below`: the path's segments behind /ui/; `prefix`: what stands before /ui/.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;
-  /// Leads a browser that asks for the root to the pages; nothing: whoever asks wants links, or there are no pages.
+  /// Leads a browser that asks for the root to the pages; nothing: the client wants links, or there are no pages.
   std::optional<response> lead_to(const request& r, const std::string& prefix) const;
 
  private:

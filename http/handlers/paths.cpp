@@ -1,10 +1,243 @@
-#include "http/handlers/paths.hpp"
-
+// The paths that every system has: all that is said about each is its row in the table at the end. Before it stand the short handlers: what
+// describes the system (links, schemas, OpenAPI, problems), and what operators look at and change (/actuator).
 #include <array>
+#include <cmath>
+#include <nlohmann/json.hpp>
 
+#include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/openapi/openapi.hpp"
+#include "http/resources/rows.hpp"
 
 namespace crema::http {
+
+namespace {
+
+using nlohmann::json;
+using telemetry::history;
+
+// A document speaks of the times that a client asks for by its Accept. Which ones is in its URL, as that is what a generator is given.
+std::optional<time_form> described_times(const uri& target) {
+  const auto* times = target.parameter("times");
+  if (times == nullptr) return time_form::basic;
+  return *times == "rfc3339" ? std::optional(time_form::rfc3339) : std::nullopt;
+}
+
+problem unknown_times() { return bad_parameter("times", "rfc3339 is expected."); }
+
+response links(const site& s, const request& r, std::string_view path) {
+  return {200, rows_media(r.accept), links_body(s.table, s.base(r), path)};
+}
+
+action answer_root(const site& s, const call_ptr& c) {
+  if (auto there = s.lead_to_pages(c->r)) return std::move(*there);
+  return links(s, c->r, "");
+}
+
+action answer_profiles(const site& s, const call_ptr& c) { return links(s, c->r, "/profile"); }
+
+action answer_profile(const site& s, const call_ptr& c) {
+  const auto* const entry = s.table.find((*c)[1]);
+  if (entry == nullptr) return not_found(c->r, "There is no such collection.");
+  const auto times = described_times(c->target);
+  if (!times) return render(unknown_times(), c->r);
+  return response{200, content::schema, profile_of(*entry->declared, *times)};
+}
+
+action answer_openapi(const site& s, const call_ptr& c) {
+  const auto times = described_times(c->target);
+  if (!times) return render(unknown_times(), c->r);
+  return background_plan{[&s, ahead = std::string(forwarded_prefix(c->r)), times = *times] {
+    const auto make = [&] { return dump_json(openapi_document(fixed_paths(), s.door.system(), s.settings, ahead + s.prefix, times)); };
+    if (!ahead.empty() || times != time_form::basic) return json_response(200, make());
+    std::call_once(s.openapi_is_made, [&] { s.openapi = make(); });
+    return json_response(200, s.openapi);
+  }};
+}
+
+action answer_problems(const site&, const call_ptr& c) { return describe_problems(c->r, c->size() > 1 ? &(*c)[1] : nullptr); }
+
+action answer_page(const site& s, const call_ptr& c) { return s.files.answer(c->r, c->segments().subspan(1), s.path_ahead(c->r)); }
+
+bool is_down(const json& component) { return component.is_object() && component.value("status", "UP") == "DOWN"; }
+
+json health_components(const site& s, const request& r) {
+  auto components = s.door.inspect("health");
+  if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
+  if (refuse_operator(s, r))  // others may only know whether it is well
+    for (auto& component : components) component = {{"status", component.value("status", "UP")}};
+  return components;
+}
+
+// What is not known is null, as JSON has no other word for it.
+json series_of(const history::shown& h) {
+  constexpr double kept_digits = 1000;
+  json series = json::object();
+  for (std::size_t i = 0; i < history::names.size(); ++i) {
+    auto& values = series[std::string(history::names[i])] = json::array();
+    for (const auto& p : h.points) values.push_back(std::round(p[i] * kept_digits) / kept_digits);
+  }
+  return series;
+}
+
+action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (front_door::*waiting)(std::optional<std::uint16_t>) const) {
+  std::optional<std::uint16_t> context;
+  if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
+  return background_plan{[&s, waiting, context] { return json_document((s.door.*waiting)(context)); }};
+}
+
+std::optional<node_change> change_named(std::string_view name) {
+  if (name == "drain") return node_change::drain;
+  if (name == "add") return node_change::add;
+  return name == "lead" ? std::optional(node_change::lead) : std::nullopt;
+}
+
+// An operation of the front door, which says why it was not done. `answer`: the response where it was.
+template <typename Start>
+operation_plan operate(Start start, response answer) {
+  return {[start = std::move(start), answer = std::move(answer)](std::function<void(make_response)> done) {
+    start([answer, done = std::move(done)](std::optional<rejection> refused) {
+      done([answer, refused = std::move(refused)](const request& r) { return refused ? render(*refused, r) : answer; });
+    });
+  }};
+}
+
+response add_fault(const site& s, const request& r) {
+  auto parsed = parse_body(r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
+  const auto added = s.door.add_fault(std::get<json>(parsed));
+  if (!added) return render(added.why(), r);
+  auto answer = json_response(201, dump_json(*added));
+  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + dump_json(added->at("id"))));
+}
+
+action answer_health(const site& s, const call_ptr& c) {
+  const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
+  bool up = (readiness || s.door.live()) && (liveness || s.ready());
+  json document;
+  if (!liveness && !readiness) {
+    const auto components = health_components(s, c->r);
+    up = up && std::none_of(components.begin(), components.end(), is_down);
+    document = {{"groups", {"liveness", "readiness"}}, {"components", components}};
+  }
+  document["status"] = up ? "UP" : "DOWN";
+  return json_response(up ? 200 : 503, dump_json(document));
+}
+
+action answer_info(const site& s, const call_ptr&) {
+  const auto& system = s.door.system();
+  json contexts = json::array();
+  json collections = json::object();  // for programs that know an aggregate by its context: order/11
+  for (const auto& context : system.contexts) {
+    contexts.push_back(context.name);
+    if (context.resource) collections[context.name] = context.resource->collection;
+  }
+  return json_document(
+      {{"name", "crema"}, {"version", CREMA_VERSION}, {"system", system.name}, {"contexts", contexts}, {"collections", collections}});
+}
+
+action answer_metrics(const site& s, const call_ptr&) { return response{200, content::metrics, s.door.metrics()}; }
+
+action answer_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
+
+action answer_permissions(const site& s, const call_ptr&) {
+  return json_document(json{{"asked", s.people.asks()}, {"collections", permissions_of(s.door.system())}});
+}
+
+// front_door::inspect() with the end of the path.
+action inspect(const site& s, const call_ptr& c) { return json_document(s.door.inspect((*c)[1])); }
+
+action answer_cluster(const site& s, const call_ptr& c) {
+  const auto document = s.door.inspect("cluster");
+  return document.is_null() ? not_found(c->r, "This node stands alone; cluster.node makes it one of several.") : json_document(document);
+}
+
+action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::holds); }
+action answer_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::outbox); }
+
+action answer_traces(const site& s, const call_ptr& c) {
+  const auto trace_id = c->size() == 2 ? std::string() : (*c)[2];
+  const bool is_trace_id = trace_id.size() == 32 && trace_id.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (c->size() > 2 && !is_trace_id) return show_spans({}, c->r);
+  if (s.door.others() != nullptr && !c->r.from_node) return ask_all_for_spans(s.door, c->r, trace_id);
+  return show_spans(s.door.traces(trace_id), c->r);
+}
+
+action answer_figures(const site& s, const call_ptr& c) {
+  auto last = std::optional<std::uint64_t>(history::points_max);
+  if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
+  if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
+  if (s.history == nullptr) return not_found(c->r, "No figures are kept here.");
+  return background_plan{[kept = s.history, n = *last] {
+    const auto h = kept->last(n);
+    return json_document({{"stepSeconds", history::step.count()}, {"to", utc_text(h.to)}, {"series", series_of(h)}});
+  }};
+}
+
+action switch_context(const site& s, const call_ptr& c) {
+  const auto &name = (*c)[2], &what = (*c)[3];
+  const bool running = what == "start";
+  if (!running && what != "stop") return not_found(c->r);
+  if (s.door.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
+  return operate([&s, name, running](auto done) { s.door.switch_context(name, running, std::move(done)); },
+                 json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
+}
+
+action change_node(const site& s, const call_ptr& c) {
+  const auto what = c->size() == 3 ? node_change::remove : change_named((*c)[3]);
+  if (!what) return not_found(c->r);
+  return operate([&s, name = (*c)[2], what = *what](auto done) { s.door.change_node(name, what, std::move(done)); }, response{204});
+}
+
+action resolve_dead_letter(const site& s, const call_ptr& c) {
+  const bool replay = c->size() == 4;
+  const auto id = parse_id((*c)[2]);
+  if (!id) return not_found(c->r, "There is no such dead letter.");
+  return operate([&s, id = *id, replay](auto done) { s.door.resolve_dead_letter(id, replay, std::move(done)); },
+                 replay ? json_document(json{{"id", *id}, {"replayed", true}}) : response{204});
+}
+
+action start_backup(const site& s, const call_ptr& c) {
+  auto parsed = parse_body(c->r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
+  const auto& body = std::get<json>(parsed);
+  const auto directory = identity::text_at(body, "directory");
+  if (directory.empty()) return render(invalid_field("directory", "the name of a directory is required."), c->r);
+  const auto incremental = body.value("incremental", json(false));
+  if (!incremental.is_boolean()) return render(invalid_field("incremental", "true or false is expected."), c->r);
+  const backup_request wanted{directory, incremental.get<bool>()};
+  return operate([&s, wanted](auto done) { s.door.backup(wanted, std::move(done)); },
+                 json_document({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
+}
+
+action answer_faults(const site& s, const call_ptr& c) {
+  if (c->r.verb == method::post) return add_fault(s, c->r);
+  if (c->r.verb == method::remove) return json_document(json{{"removed", s.door.remove_faults({})}});
+  return json_document(s.door.inspect("faults"));
+}
+
+action answer_fault(const site& s, const call_ptr& c) {
+  const auto id = parse_id((*c)[2]);
+  if (id && c->r.verb == method::remove && s.door.remove_faults(id) > 0) return response{204};
+  if (id && c->r.verb != method::remove)
+    for (const auto& f : s.door.inspect("faults"))
+      if (f.at("id") == *id) return json_document(f);
+  return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
+}
+
+// The drill of the original breakfast service: a fault like any other, whose request is a GET.
+action make_zombie(const site& s, const call_ptr& c) {
+  if (const auto why = s.people.management.refuse(c->r)) return render(*why, c->r);
+  if (s.door.live() && c->r.verb == method::get) (void)s.door.add_fault({{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}});
+  return response{200, content::text, "zombie\n"};
+}
+
+action answer_is_healthy(const site& s, const call_ptr& c) {
+  if (!s.door.live()) return render(problem{problem_code::internal, "This node is a zombie and waits to be restarted."}, c->r);
+  return response{200, content::text, "healthy\n"};
+}
+
+}  // namespace
 
 namespace rows {
 
@@ -15,11 +248,11 @@ constexpr auto management = is_operation | is_management;
 constexpr auto managed_by_leader = management | by_leader;
 constexpr auto asked_of_leader = is_operation | by_leader;
 constexpr auto document = for_everybody | is_document;
-constexpr auto signing_in = for_everybody | is_unkept;
+constexpr auto signing_in = for_everybody | no_store;
 
 // clang-format off
 constexpr std::array all{
-    fixed_path{"unmatched", is_unkept},
+    fixed_path{"unmatched", no_store},
     fixed_path{"/", for_everybody | above_systems, read_only, answer_root},
     fixed_path{"/profile", for_everybody, read_only, answer_profiles},
     fixed_path{"/profile/{collection}", document, read_only, answer_profile},
@@ -27,8 +260,8 @@ constexpr std::array all{
     fixed_path{"/problems", document | above_systems, read_only, answer_problems},
     fixed_path{"/problems/{slug}", document | above_systems, read_only, answer_problems},
     fixed_path{"/ui/{page}", document | is_page, read_only, answer_page},
-    fixed_path{"/events", reads_data | is_unkept, read_only, answer_events},
-    fixed_path{"/events/acknowledgements", is_unkept, "POST, OPTIONS", acknowledge_batch},
+    fixed_path{"/events", reads_data | no_store, read_only, answer_events},
+    fixed_path{"/events/acknowledgements", no_store, "POST, OPTIONS", acknowledge_batch},
 
     fixed_path{"/session", signing_in, "GET, HEAD, OPTIONS, POST, DELETE", answer_session},
     fixed_path{"/session/sign-in", signing_in, "GET, OPTIONS", begin_at_issuer},
@@ -64,13 +297,22 @@ constexpr std::array all{
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", answer_faults},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", answer_fault},
-    fixed_path{"/isHealthy", for_everybody | is_unkept | is_fault, read_only, answer_is_healthy},
-    fixed_path{"/makeZombie", for_everybody | is_unkept | is_fault | changes_by_get, read_only, make_zombie},
+    fixed_path{"/isHealthy", for_everybody | no_store | is_fault, read_only, answer_is_healthy},
+    fixed_path{"/makeZombie", for_everybody | no_store | is_fault | changes_by_get, read_only, make_zombie},
 };
 // clang-format on
 
 }  // namespace rows
 
 std::span<const fixed_path> fixed_paths() noexcept { return rows::all; }
+
+response describe_problems(const request& r, const std::string* slug) {
+  std::string text;
+  for (const auto& kind : problem_kinds()) {
+    if (slug == nullptr) text.append("/problems/").append(kind.slug).append("\n");
+    if (slug != nullptr && *slug == kind.slug) text = explanation(kind);
+  }
+  return text.empty() ? not_found(r, "There is no such kind of problem.") : response{200, content::text, std::move(text)};
+}
 
 }  // namespace crema::http

@@ -1,116 +1,227 @@
 #include "http/handlers/router.hpp"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
 
 #include "http/handlers/handlers.hpp"
-#include "http/handlers/other_nodes.hpp"
-#include "http/handlers/paths.hpp"
-#include "http/handlers/permissions.hpp"
-#include "http/identity/claims.hpp"
-#include "http/message/forwarded.hpp"
-#include "http/resources/commands.hpp"
 
 namespace crema::http {
 
-response options_of_server() { return {200, {}, {}, allow_lines("GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE"), false}; }
+namespace {
 
-site::site(const server_settings& its_settings, front_door& its_door, doorkeeper& its_people, std::string its_prefix,
-           const telemetry::history* kept)
-    : settings(its_settings),
-      door(its_door),
-      people(its_people),
-      figures(kept),
-      prefix(std::move(its_prefix)),
-      depth(static_cast<std::size_t>(std::count(prefix.begin(), prefix.end(), '/'))),
-      table(door.system(), fixed_paths()),
-      files(settings, door.system().name),
-      guard(settings.management_token),
-      role_limits(settings.role_limits, settings.rate_burst) {}
+using nlohmann::json;
 
-std::string site::base(const request& r) const { return base_url(r, prefix); }
-std::string site::path_ahead(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
-
-bool router::reads_data(const request& r) const {
-  if (const auto known = table().reads_data(r.path().substr(prefix().size()))) return *known;
-  const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /%6frders
-  return target && target->segments.size() > site_.depth && table().reads_data("/" + target->segments[site_.depth]).value_or(false);
+bool is_plain_prefix(std::string_view prefix) {
+  return prefix.size() > 1 && prefix.front() == '/' && prefix.find_first_of("/?%#", 1) == std::string_view::npos;
 }
 
-std::optional<router::item> router::item_in(const request& r) const {
-  const auto path = r.path().substr(prefix().size());
+response options_of_server() { return {200, {}, {}, allow_lines("GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE")}; }
+
+// Finds out who sends the request, and counts it against the rate limit of that person's roles.
+std::optional<problem> identify(const site& s, call& c) {
+  auto admitted = s.people.admit(c.r);
+  if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
+  c.who = std::get<person_ptr>(std::move(admitted));
+  c.client = client_of(*c.who, token_of(c.r));
+  const auto verdict = s.role_limits.take(*c.who, c.client, c.r.ticks_ms);
+  return verdict ? refuse_over_limit(*verdict, c.limits) : std::nullopt;
+}
+
+// Why nothing at a path with these traits is for the sender.
+std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
+  if (!s.people.asks() || c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
+  const bool is_operation = has(traits, path_trait::is_operation);
+  if (is_operation && s.people.management.knows(c.r)) return std::nullopt;
+  if (auto refused = identify(s, c)) return refused;
+  if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
+  if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
+  return not_allowed("Only an operator may look here.");
+}
+
+action answer_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
+  const auto& r = c->r;
+  if (c->size() == 1) {
+    if (r.verb == method::post) return on_route(entry.collection_route, plan_command(s, *c, entry, std::nullopt));
+    auto refused = refuse_method(r, entry.collection_allow);
+    return on_route(entry.collection_route, refused ? std::move(*refused) : read_collection(s, c, entry));
+  }
+  if ((*c)[1] == "search") return read_search(s, c, entry);
+  const auto id = parse_id((*c)[1]);
+  if (id && c->size() == 2) {
+    if (auto refused = refuse_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
+    return on_route(entry.item_route, is_reading(r.verb) ? read_item(s, *c, entry, *id) : plan_command(s, *c, entry, id));
+  }
+  if (id && c->size() == 3 && (*c)[2] == "events" && entry.context != nullptr)
+    return on_route(entry.events_route, answer_history_of(s, c, entry, *id));
+  if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, answer_causal_tree(s, c, entry, *id));
+  return render(no_such_resource(), r);
+}
+
+action answer_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
+  const auto& r = c->r;
+  if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
+    return not_found(r, "Faults are not enabled on this node; start it with faults.enabled=true and an http.managementToken.");
+  // Where people have to say who they are, let_in() has found that this is an operator.
+  if (has(path.traits, path_trait::is_management) && !s.people.asks())
+    if (const auto refused = s.people.management.refuse(r)) return render(*refused, r);
+  if (auto refused = refuse_method(r, path.allow)) return std::move(*refused);
+  if (const auto why = has(path.traits, path_trait::is_operation) ? refuse_form(r) : std::nullopt) return render(*why, r);
+  return has(path.traits, path_trait::by_leader) ? answer_by_leaders(s, c, path) : path.answer(s, c);
+}
+
+}  // namespace
+
+action route(const site& s, const request& r) {
+  if (r.target == "*" && r.verb == method::options) return options_of_server();
+  auto target = parse_target(r.target);
+  if (!target) return render(invalid_target(), r);
+  const auto c = std::make_shared<call>(call{r, std::move(*target), s.depth});
+  const auto* const entry = c->size() > 0 ? s.table.find((*c)[0]) : nullptr;
+  const auto* const path = entry == nullptr ? s.table.find_fixed(c->segments()) : nullptr;
+  action todo;
+  if (const auto refused = let_in(s, *c, path != nullptr ? path->traits : path_trait::none))
+    todo = render(*refused, r);
+  else if (entry != nullptr)
+    todo = answer_resource(s, c, *entry);
+  else
+    todo = path != nullptr ? on_route(s.table.id_of(*path), answer_fixed(s, c, *path)) : not_found(r);
+  todo.limits = std::move(c->limits);
+  todo.client = c->client;
+  return todo;
+}
+
+std::optional<problem> refuse_operator(const site& s, const request& r) {
+  call c{r, {}, 0};
+  return let_in(s, c, path_trait::is_operation);
+}
+
+site::site(const server_settings& its_settings, const mounted& m, doorkeeper& its_people, route_id its_first_route)
+    : settings(its_settings),
+      door(*m.door),
+      people(its_people),
+      traces(m.traces),
+      history(m.history),
+      topics(m.topics),
+      prefix(m.prefix),
+      depth(static_cast<std::size_t>(std::ranges::count(prefix, '/'))),
+      first_route(its_first_route),
+      table(door.system(), fixed_paths()),
+      files(settings, door.system().name),
+      role_limits(settings.role_limits, settings.rate_burst) {
+  for (auto* const shard : door.shards())
+    shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, history}, people));
+}
+
+bool site::reads_data(const request& r) const {
+  if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;
+  const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /%6frders
+  return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
+}
+
+std::optional<site::item> site::item_in(const request& r) const {
+  const auto path = r.path().substr(prefix.size());
   const auto slash = path.find('/', 1);
-  const auto* const entry = slash == std::string_view::npos ? nullptr : table().find(path.substr(1, slash - 1));
+  const auto* const entry = slash == std::string_view::npos ? nullptr : table.find(path.substr(1, slash - 1));
   if (entry == nullptr) return std::nullopt;
   const auto end = path.find('/', slash + 1);
   const auto id = parse_number(path.substr(slash + 1, end - slash - 1));
   return id ? std::optional(item{entry->ref, *id, end == std::string_view::npos}) : std::nullopt;
 }
 
-std::optional<problem> router::refuse_operator(const request& r) const { return let_operate(site_, r); }
-
-bool router::still_knows(const request& r) const { return std::holds_alternative<person_ptr>(site_.people.admit(r)); }
-
-std::string router::name_of_caller(const request& r) const {
-  if (site_.guard.knows(r)) return "http.managementToken";
-  const auto admitted = site_.people.admit(r);
-  const auto* const who = std::get_if<person_ptr>(&admitted);
-  return who == nullptr || *who == nullptr ? std::string() : identity::name_of(**who);
-}
-
-response router::answered(const request& r, const ask_plan& plan, const command_answer& answer) const {
-  return http::answered(site_, r, plan, answer);
-}
-
-action router::route(const request& r) const {
-  if (r.target == "*" && r.verb == method::options) return options_of_server();
-  auto target = parse_target(r.target);
-  if (!target) return render(problem{problem_code::bad_request, "The request target is not a valid one."}, r);
-  const auto c = std::make_shared<call>(call{r, std::move(*target), site_.depth});
-  const auto* const entry = c->size() > 0 ? table().find((*c)[0]) : nullptr;
-  const auto* const path = entry == nullptr ? table().find_fixed(c->segments()) : nullptr;
-  action todo;
-  if (const auto refused = let_in(site_, *c, path != nullptr ? path->traits : path_trait::none))
-    todo = render(*refused, r);
-  else
-    todo = entry != nullptr ? answer_resource(site_, c, *entry) : path != nullptr ? answer(c, *path) : not_found(r);
-  todo.limits = std::move(c->limits);
-  todo.client = c->client;
-  return todo;
-}
-
-action router::ask_leaders(const call_ptr& c, const fixed_path& path) const {
-  const auto& r = c->r;
-  const auto* const asked = c->target.parameter("shard");
-  if (!shards_.empty() && asked == nullptr) {
-    const bool has_own_number = path.path.find("{id}") != std::string_view::npos || has(path.traits, path_trait::is_fault);
-    const bool changes_one = !is_reading(r.verb) && has_own_number;
-    if (!changes_one) return ask_each_shard(site_.door, r, base_url(r, {}));
-  }
-  const auto shard = asked == nullptr ? std::nullopt : parse_number(*asked);
-  if (!shards_.empty() && (!shard || *shard >= shards_.size()))
-    return render(
-        problem{problem_code::bad_parameter,
-                "shard: 0 to " + std::to_string(shards_.size() - 1) + " is expected, as each shard has numbers of its own here.", "shard"},
-        r);
-  const auto& at = shards_.empty() ? site_ : shards_[*shard];
-  return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);
-}
-
-action router::answer(const call_ptr& c, const fixed_path& path) const {
-  const auto& r = c->r;
-  const auto checked = [&]() -> action {
-    if (has(path.traits, path_trait::is_fault) && !site_.settings.faults_enabled)
-      return not_found(r, "Faults are not enabled on this node; start it with faults.enabled=true and an http.managementToken.");
-    // Where people have to say who they are, let_in() has found that this is an operator.
-    if (has(path.traits, path_trait::is_management) && !site_.people.asks())
-      if (const auto refused = site_.guard.refuse(r)) return render(*refused, r);
-    if (auto refused = refuse_method(r, path.allow)) return std::move(*refused);
-    if (const auto why = has(path.traits, path_trait::is_operation) ? refuse_form(r) : std::nullopt) return render(*why, r);
-    return has(path.traits, path_trait::by_leader) ? ask_leaders(c, path) : path.answer(site_, c);
+router::router(const server_settings& settings, const std::vector<mounted>& all, issuer_link link) : people(settings, std::move(link)) {
+  if (all.empty()) throw std::invalid_argument("a server needs a system to serve");
+  const bool several = all.size() > 1 || !all.front().prefix.empty();
+  const auto add = [this](const route_table& table, const std::string& prefix, std::size_t count) {
+    for (std::size_t route = 0; route < count; ++route) {
+      const auto& path = table.templates()[route];
+      templates_.push_back(route == unmatched ? path : prefix + path);
+      traits_.push_back(table.traits_of(static_cast<route_id>(route)));
+    }
   };
-  auto todo = checked();
-  todo.route = table().id_of(path);
-  return todo;
+  for (const auto& m : all) {
+    if (several && !is_plain_prefix(m.prefix))
+      throw std::invalid_argument("'" + m.prefix + "' is not the prefix of a system: a slash and a name");
+    const auto above = several ? fixed_paths().size() : 0;
+    const auto& added = all_.emplace_back(settings, m, people, static_cast<route_id>(std::max(above, templates_.size())));
+    const auto& table = added.table;
+    if (templates_.empty()) add(table, {}, above);
+    add(table, m.prefix, table.templates().size());
+  }
+  span_names_.resize(templates_.size());
+  for (std::size_t route = 0; route < templates_.size(); ++route)
+    for (std::size_t m = 0; m < method_count && !has(traits_[route], path_trait::is_operation | path_trait::is_page); ++m)
+      span_names_[route][m] = std::string(name_of(static_cast<method>(m))) + " " + templates_[route];
+}
+
+cache_policy router::cache_policy_of(route_id route) const noexcept {
+  if (has(traits_[route], path_trait::no_store | path_trait::is_operation)) return cache_policy::no_store;
+  return has(traits_[route], path_trait::is_document) ? cache_policy::shared_cache : cache_policy::private_cache;
+}
+
+const site* router::find(std::string_view target) const noexcept {
+  if (all_.front().prefix.empty()) return &all_.front();
+  const auto path = target.substr(0, target.find('?'));
+  const auto at = std::find_if(all_.begin(), all_.end(), [&](const site& m) {
+    return path.starts_with(m.prefix) && (path.size() == m.prefix.size() || path[m.prefix.size()] == '/');
+  });
+  return at == all_.end() ? nullptr : &*at;
+}
+
+void router::answer_other_nodes(const std::function<void(std::function<void()> work)>& run) {
+  const auto answer = [&run](const site& s, other_nodes& others) {
+    if (!run) return others.answer_by({});
+    others.answer_by([&s, run](node_request asked, std::function<void(node_answer)> done) {
+      run([&s, asked = std::move(asked), done = std::move(done)] { answer_node(s, asked, done); });
+    });
+  };
+  for (auto& m : all_) {
+    if (auto* const others = m.door.others()) answer(m, *others);
+    for (auto* const shard : m.door.shards()) answer(m, *shard->others());
+  }
+}
+
+void router::set_draining() noexcept {
+  for (auto& m : all_) m.is_draining = true;
+}
+
+action router::route_above(const request& r) const {
+  if (r.target == "*") return options_of_server();
+  const auto target = parse_target(r.target);
+  if (!target) return render(invalid_target(), r);
+  const auto& table = all_.front().table;
+  const auto* const path = table.find_fixed(target->segments);
+  if (path == nullptr || !has(path->traits, path_trait::above_systems))
+    return not_found(r, "There is no such path above the systems; GET / lists them.");
+  auto refused = refuse_method(r, path->allow);
+  return on_route(table.id_of(*path), refused ? std::move(*refused) : answer_above(r, target->segments));
+}
+
+response router::answer_above(const request& r, std::span<const std::string> path) const {
+  const auto& first = all_.front();
+  if (path.empty()) {
+    if (auto there = first.lead_to_pages(r)) return std::move(*there);
+    json links = json::object();
+    for (const auto& m : all_) links[m.prefix.substr(1)]["href"] = base_url(r, {}) + m.prefix;
+    return {200, rows_media(r.accept), dump_json(json{{"_links", links}})};
+  }
+  if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
+  if (path[1] == "health") return answer_health(path.size() > 2 ? path[2] : std::string_view());
+  if (const auto refused = refuse_operator(first, r)) return render(*refused, r);
+  return {200, content::metrics, first.door.metrics()};
+}
+
+response router::answer_health(std::string_view which) const {
+  json document;
+  bool all_up = true;
+  for (const auto& m : all_) {
+    const bool up = (which == "readiness" || m.door.live()) && (which == "liveness" || m.ready());
+    all_up = all_up && up;
+    if (which.empty()) document["components"][m.prefix.substr(1)]["status"] = up ? "UP" : "DOWN";
+  }
+  if (which.empty()) document["groups"] = {"liveness", "readiness"};
+  document["status"] = all_up ? "UP" : "DOWN";
+  return json_response(all_up ? 200 : 503, dump_json(document));
 }
 
 }  // namespace crema::http

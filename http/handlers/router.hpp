@@ -1,28 +1,118 @@
-// Finds what a request asks for, and whether its sender may ask for it. Made from the declaration only: knows no domain word. Never throws
-// for anything that a client sends. Any thread.
+// Finds what a request asks for, and whether its sender may ask for it: first the system, by the path's prefix, then the handler. Made from
+// the declarations only: knows no domain word. Never throws for anything that a client sends.
+//
+// Thread-safety: any thread; immutable but for flags and limits. A request stays as it is until its answer is made, and so does its site.
 #pragma once
 
+#include <array>
+#include <atomic>
+#include <concepts>
 #include <deque>
-#include <string>
-#include <utility>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <variant>
 
-#include "http/handlers/site.hpp"
+#include "base/telemetry/history.hpp"
+#include "base/telemetry/trace.hpp"
+#include "http/access/doorkeeper.hpp"
+#include "http/access/limits.hpp"
+#include "http/handlers/pages.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/message/representation.hpp"
+#include "http/resources/routes.hpp"
+
+namespace crema::feed {
+class event_feed;
+}
 
 namespace crema::http {
 
-class router {
- public:
-  /// As of site.
-  router(const server_settings& settings, front_door& door, doorkeeper& people, std::string prefix = {},
-         const telemetry::history* kept = nullptr, feed::event_feed* topics = nullptr)
-      : site_(settings, door, people, prefix, kept) {
-    site_.topics = topics;
-    for (auto* const shard : door.shards()) shards_.emplace_back(settings, *shard, people, prefix, kept);
-  }
+/// Ask the front door; answered() turns what comes back into a response.
+struct ask_plan {
+  command_request command;
+  const resource_entry* entry = nullptr;
+  /// Set: nothing may be done, and the client is told this, unless the command was carried out before under the same key.
+  std::optional<problem> refused = {};
+};
+/// A query that may be slow: to be run on another thread than the io threads.
+struct background_plan {
+  std::function<response()> run;
+};
+/// An operation of the runtime that reports when it is done, on any thread. It has no time limit. What it reports is a way to
+/// make the response, run where the request is at hand: by then the connection may be gone.
+using make_response = std::function<response(const request&)>;
+struct operation_plan {
+  std::function<void(std::function<void(make_response)> done)> start;
+};
+/// Events, page after page; a following stream goes on when more are committed.
+struct stream_plan {
+  event_query query;
+  bool sse = false;
+  bool follow = false;
+  time_form times = time_form::basic;
+  bool tells_place = false;  ///< the follower learns where it begins before the first event, so that it can come back to that
+  std::string lost;          ///< SSE: why the follower's place is not in this history; it is told so, and nothing else
+};
+/// Appends the next piece of a long body, and says whether there are more.
+using piece_maker = std::function<result<bool>(std::string& body)>;
+/// A body of any length, made piece by piece on other threads than the io threads. A refusal of the first piece is the answer, a later one
+/// ends the connection.
+struct pieces_plan {
+  response head;
+  piece_maker next;
+};
 
-  action route(const request& r) const;
-  response answered(const request& r, const ask_plan& plan, const command_answer& answer) const;
+/// What a handler wants done with a request. A session carries it out.
+struct action {
+  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, pieces_plan> what;
+  route_id route = unmatched;  ///< the router fills in what follows, too
+  std::string limits = {};     ///< header lines: what the client has left
+  std::uint64_t client = 0;    ///< a hash of who asks; 0: not known
 
+  action() = default;
+  template <typename T>
+  requires std::constructible_from<decltype(what), T&&> action(T&& plan)
+      : what(std::forward<T>(plan)) {}  // so that a handler can return a response
+};
+
+/// A system on a server. All that it points to outlives the server.
+struct mounted {
+  std::string prefix;  ///< "" (then it is the only one) or "/hotel": stripped from paths, carried by links
+  front_door* door = nullptr;
+  telemetry::trace_ring* traces = nullptr;      ///< nullptr: requests leave no span
+  const telemetry::history* history = nullptr;  ///< nullptr: none is kept
+  feed::event_feed* topics = nullptr;           ///< nullptr: there are no consumer groups
+};
+
+/// One system as it is served: what every handler is given. All that it refers to outlives it.
+struct site {
+  site(const server_settings& settings, const mounted& m, doorkeeper& people, route_id first_route = 0);
+
+  const server_settings& settings;
+  front_door& door;
+  doorkeeper& people;
+  telemetry::trace_ring* const traces;
+  const telemetry::history* const history;
+  feed::event_feed* const topics;
+  const std::string prefix;
+  const std::size_t depth;     ///< of paths: the segments of the prefix
+  const route_id first_route;  ///< its routes' numbers count from here in router::templates()
+  const route_table table;
+  const pages files;
+  const role_rate_limits role_limits;
+  std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
+  std::atomic<bool> is_draining = false;
+  mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
+  mutable std::string openapi;
+
+  bool ready() const noexcept { return door.ready() && !is_draining; }
+  /// What links begin with, as this client knows the system.
+  std::string base(const request& r) const { return base_url(r, prefix); }
+  /// The same without scheme and host.
+  std::string path_ahead(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
+  /// As `pages` has it, for a request for the root.
+  std::optional<response> lead_to_pages(const request& r) const { return files.lead_to(r, path_ahead(r)); }
   /// As route_table has it, however the path is written.
   bool reads_data(const request& r) const;
   struct item {
@@ -32,34 +122,59 @@ class router {
   };
   /// Of "/orders/17" and what is below it. Nothing: it may ask for more.
   std::optional<item> item_in(const request& r) const;
-  const route_table& table() const noexcept { return site_.table; }
-  const std::string& prefix() const noexcept { return site_.prefix; }
-  std::optional<response> lead_to_pages(const request& r) const { return site_.lead_to_pages(r); }
-  bool live() const noexcept { return site_.door.live(); }
-  bool ready() const noexcept { return site_.ready(); }
-  /// From now on readiness is DOWN.
-  void set_draining() noexcept { site_.is_draining = true; }
-  /// From now on management asks for this token.
-  void set_management_token(const std::string& token) {
-    site_.guard.set_token(token);
-    for (auto& s : shards_) s.guard.set_token(token);
-  }
-  /// Why this request may not look at the node itself; nothing: it may.
-  std::optional<problem> refuse_operator(const request& r) const;
-  /// Whether who sent the request may read on: his token still counts, and he has not signed out.
-  bool still_knows(const request& r) const;
-  /// For the audit log: as its token says. Empty: not known.
-  std::string name_of_caller(const request& r) const;
-
- private:
-  action answer(const call_ptr& c, const fixed_path& path) const;
-  action ask_leaders(const call_ptr& c, const fixed_path& path) const;
-
-  site site_;
-  std::deque<site> shards_;  // for what only the leader of each knows; empty: there is one
 };
 
-/// What "OPTIONS *" is answered.
-response options_of_server();
+/// One request on its way through a site. Shared: a background query outlives the call that planned it.
+struct call {
+  const request& r;
+  uri target;
+  std::size_t depth;  ///< as of the site
+  person_ptr who{};   ///< of an operator, too
+  std::string limits{};
+  std::uint64_t client = 0;  ///< as in action
+
+  std::span<const std::string> segments() const noexcept { return std::span(target.segments).subspan(depth); }
+  std::size_t size() const noexcept { return target.segments.size() - depth; }
+  const std::string& operator[](std::size_t i) const noexcept { return target.segments[depth + i]; }
+};
+using call_ptr = std::shared_ptr<const call>;
+
+action route(const site& s, const request& r);
+/// What became of a command (commands.cpp).
+response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
+
+/// The systems that one server serves: one at the root, or several, each below its prefix, with a few paths above them all.
+class router {
+ public:
+  /// `link`: to the issuer, if people sign in there. Settings outlive the router. Throws std::invalid_argument where there is no system, or
+  /// one of several has no plain prefix.
+  router(const server_settings& settings, const std::vector<mounted>& all, issuer_link link = {});
+
+  /// Below which one the target lies. nullptr: above them all; route_above() answers.
+  const site* find(std::string_view target) const noexcept;
+  /// The list of systems, health and metrics of all of them, the pages on problems. Numbers count from 0 in templates().
+  action route_above(const request& r) const;
+
+  const std::vector<std::string>& templates() const noexcept { return templates_; }
+  /// "POST /orders": what a request's span is called. Empty for those that leave none: operators' and the pages'.
+  std::string_view span_name(method m, route_id route) const noexcept { return span_names_[route][static_cast<std::size_t>(m)]; }
+  path_trait traits_of(route_id route) const noexcept { return traits_[route]; }
+  cache_policy cache_policy_of(route_id route) const noexcept;
+  /// From now on what other nodes ask is answered, by work that `run` does on a thread that may wait; {}: no more.
+  void answer_other_nodes(const std::function<void(std::function<void()> work)>& run);
+  /// From now on readiness is DOWN.
+  void set_draining() noexcept;
+
+  doorkeeper people;  // before the sites, which ask it
+
+ private:
+  response answer_above(const request& r, std::span<const std::string> path) const;
+  response answer_health(std::string_view which) const;
+
+  std::deque<site> all_;
+  std::vector<std::string> templates_;
+  std::vector<path_trait> traits_;                                 // by route
+  std::vector<std::array<std::string, method_count>> span_names_;  // by route
+};
 
 }  // namespace crema::http

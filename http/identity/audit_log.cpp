@@ -21,21 +21,6 @@ using nlohmann::json;
 constexpr std::uint32_t refusals_a_minute = 60;
 const std::string before_the_first(64, '0');
 
-// Its whole lines; what a crash has cut short was never a line.
-struct last_line {
-  std::string digest = before_the_first;
-  std::uintmax_t end = 0;
-};
-last_line find_last(const std::filesystem::path& file) {
-  last_line found;
-  std::ifstream in(file, std::ios::binary);
-  for (std::string line; std::getline(in, line) && !in.eof();) {
-    found.digest = digest_of(line);
-    found.end += line.size() + 1;
-  }
-  return found;
-}
-
 std::runtime_error trouble(const std::filesystem::path& file, int error) {
   return std::runtime_error("The audit log " + file.string() + " cannot be written: " + std::system_category().message(error));
 }
@@ -44,12 +29,14 @@ bool is_refusal(unsigned status) { return status >= 400 && status < 500; }
 
 }  // namespace
 
-audit_log::audit_log(std::filesystem::path file) : path_(std::move(file)) {
-  const auto last = find_last(path_);
-  file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  if (file_ < 0 || ::ftruncate(file_, static_cast<off_t>(last.end)) != 0) throw trouble(path_, errno);
-  previous_ = last.digest;
-  end_ = static_cast<std::int64_t>(last.end);
+audit_log::audit_log(const std::filesystem::path& file) : previous_(before_the_first) {
+  std::ifstream in(file, std::ios::binary);
+  for (std::string line; std::getline(in, line) && !in.eof();) {  // whole lines: what a crash has cut short was never one
+    previous_ = digest_of(line);
+    end_ += static_cast<std::int64_t>(line.size()) + 1;
+  }
+  file_ = ::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  if (file_ < 0 || ::ftruncate(file_, end_) != 0) throw trouble(file, errno);
 }
 
 audit_log::~audit_log() { ::close(file_); }

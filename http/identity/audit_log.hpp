@@ -23,7 +23,7 @@ struct audit_entry {
 class audit_log {
  public:
   /// Goes on behind what is there. Throws std::runtime_error where it cannot.
-  explicit audit_log(std::filesystem::path file);
+  explicit audit_log(const std::filesystem::path& file);
   ~audit_log();
   audit_log(const audit_log&) = delete;
   audit_log& operator=(const audit_log&) = delete;
@@ -33,7 +33,6 @@ class audit_log {
   bool note(const audit_entry& entry);
 
  private:
-  const std::filesystem::path path_;
   std::mutex mutex_;
   int file_ = -1;
   std::string previous_;  // digest of the last line

@@ -1,8 +1,10 @@
 #include "http/identity/digest.hpp"
 
 #include <openssl/evp.h>
+#include <openssl/rand.h>
 
 #include <array>
+#include <stdexcept>
 
 #include "behaviors/core/text.hpp"
 
@@ -23,6 +25,13 @@ std::string digest_bytes_of(std::string_view text) {
   unsigned size = 0;
   EVP_Digest(text.data(), text.size(), reinterpret_cast<unsigned char*>(bytes.data()), &size, EVP_sha256(), nullptr);
   return {bytes.data(), size};
+}
+
+std::string random_secret(const std::string& purpose) {
+  std::array<char, 32> bytes{};
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size()) != 1)
+    throw std::runtime_error("there is no randomness " + purpose);
+  return to_hex({bytes.data(), bytes.size()});
 }
 
 }  // namespace crema::identity

@@ -1,4 +1,4 @@
-// SHA-256, and base64.
+// SHA-256, base64 and random secrets, by OpenSSL.
 #pragma once
 
 #include <string>
@@ -10,5 +10,7 @@ namespace crema::identity {
 std::string digest_of(std::string_view text);
 std::string digest_bytes_of(std::string_view text);
 std::string to_base64(std::string_view bytes);
+/// 32 random bytes, as 64 hexadecimal digits. Throws std::runtime_error, whose text ends with `purpose`.
+std::string random_secret(const std::string& purpose);
 
 }  // namespace crema::identity

@@ -1,16 +1,11 @@
 #include "http/identity/machines.hpp"
 
-#include <openssl/rand.h>
-
-#include <array>
 #include <fstream>
 #include <iterator>
 #include <limits>
 #include <stdexcept>
 
 #include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
-#include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 #include "storage/directory/durable_file.hpp"
 
@@ -65,13 +60,6 @@ std::unordered_map<std::string, std::shared_ptr<const person>> machines_in(json 
   return found;
 }
 
-std::string make_key() {
-  std::array<char, 32> bytes{};
-  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size()) != 1)
-    throw std::runtime_error("there is no randomness for a key");
-  return std::string(key_begin) + to_hex({bytes.data(), bytes.size()});
-}
-
 }  // namespace
 
 bool is_api_key(std::string_view text) noexcept { return text.starts_with(key_begin); }
@@ -80,7 +68,7 @@ std::string add_machine(const std::filesystem::path& file, const machine& m) {
   json entry{{"sub", m.name}, {"roles", m.roles}};
   for (const auto& [name, value] : m.more) entry[name] = value;
   if (m.until_s != 0) entry["exp"] = m.until_s;
-  auto key = m.certificate.empty() ? make_key() : std::string();
+  auto key = m.certificate.empty() ? std::string(key_begin) + random_secret("for a key") : std::string();
   if (key.empty())
     entry["certificate"] = m.certificate;
   else

@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -11,7 +12,6 @@
 
 #include "base/process/freed.hpp"
 #include "behaviors/core/json.hpp"
-#include "http/identity/claims.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {
@@ -111,6 +111,16 @@ bool is_signed_by(const cjose_jwk_t* key, const std::string& token) {
   return jws && cjose_jws_verify(jws.get(), key, &ignored);
 }
 
+constexpr std::size_t secret_digits = 64;
+
+// As URLs have it (RFC 4648, 5).
+std::string to_base64url(std::string_view bytes) {
+  auto text = to_base64(bytes);
+  std::replace(text.begin(), text.end(), '+', '-');
+  std::replace(text.begin(), text.end(), '/', '_');
+  return text.substr(0, text.find('='));
+}
+
 }  // namespace
 
 struct token_judge::key {
@@ -186,7 +196,7 @@ verdict token_judge::judge_id_token(const std::string& token, const std::string&
   return v;
 }
 
-void token_judge::end(const std::string& token, std::int64_t now_s) {
+void token_judge::revoke(const std::string& token, std::int64_t now_s) {
   const auto v = judge(token, now_s);
   if (!v.who) return;
   const auto what = signed_text(token);
@@ -228,7 +238,8 @@ bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int6
   auto digest = digest_of(text);
   const std::lock_guard lock(mutex_);
   if (until_s_.contains(digest)) return false;
-  if (until_s_.size() >= entries_max) make_room(now_s);
+  if (until_s_.size() >= entries_max) std::erase_if(until_s_, [&](const auto& e) { return e.second <= now_s; });
+  if (until_s_.size() >= entries_max) until_s_.erase(std::ranges::min_element(until_s_, {}, [](const auto& e) { return e.second; }));
   until_s_.emplace(std::move(digest), until_s);
   return true;
 }
@@ -239,9 +250,28 @@ bool revocation_list::has(std::string_view text) const {
   return until_s_.contains(digest);
 }
 
-void revocation_list::make_room(std::int64_t now_s) {
-  if (std::erase_if(until_s_, [&](const auto& e) { return e.second <= now_s; }) > 0) return;
-  until_s_.erase(std::min_element(until_s_.begin(), until_s_.end(), [](const auto& a, const auto& b) { return a.second < b.second; }));
+sign_in_attempt::sign_in_attempt(std::string_view secret, std::int64_t until_s, std::string_view then)
+    : text_(std::string(secret) + "." + std::to_string(until_s) + "." + std::string(then)), then_(then), until_s_(until_s) {}
+
+sign_in_attempt sign_in_attempt::begin(std::string_view then, std::int64_t now_s) {
+  return {random_secret("to sign in with"), now_s + lasts_s, then};
 }
+
+std::optional<sign_in_attempt> sign_in_attempt::read(std::string_view text, std::int64_t now_s) {
+  const auto secret = text.substr(0, text.find('.'));
+  if (secret.size() != secret_digits || secret.size() == text.size()) return std::nullopt;
+  const auto rest = text.substr(secret.size() + 1);
+  std::int64_t until_s = 0;
+  const auto parsed = std::from_chars(rest.data(), rest.data() + rest.size(), until_s);
+  const auto dot = static_cast<std::size_t>(parsed.ptr - rest.data());
+  if (parsed.ec != std::errc{} || dot >= rest.size() || rest[dot] != '.') return std::nullopt;
+  if (until_s <= now_s || until_s > now_s + lasts_s) return std::nullopt;
+  return sign_in_attempt(secret, until_s, rest.substr(dot + 1));
+}
+
+std::string sign_in_attempt::state() const { return digest_of("state " + text_); }
+std::string sign_in_attempt::nonce() const { return digest_of("nonce " + text_); }
+std::string sign_in_attempt::verifier() const { return digest_of("verifier " + text_); }
+std::string sign_in_attempt::challenge() const { return to_base64url(digest_bytes_of(verifier())); }
 
 }  // namespace crema::identity

@@ -1,4 +1,4 @@
-// Checks signed tokens (JWT, RFC 7519), and tells who sends a request. docs/access.md.
+// Checks signed tokens (JWT, RFC 7519), also those that answer an attempt to sign in at the issuer. docs/access.md.
 //
 // Only signatures that a public key can check count (RS, PS, ES, EdDSA): never "none", and never a shared secret, for which a public key
 // could be taken.
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -28,8 +29,6 @@ class revocation_list {
   bool has(std::string_view text) const;
 
  private:
-  void make_room(std::int64_t now_s);
-
   mutable std::mutex mutex_;
   std::unordered_map<std::string, std::int64_t> until_s_;  // by digest
 };
@@ -51,8 +50,8 @@ class token_judge {
   verdict judge(const std::string& token, std::int64_t now_s) const;
   /// The answer to somebody's sign-in, for the client that asked, with the nonce that it sent. Any thread.
   verdict judge_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
-  /// Whose it is has signed out: it does not count any more, also in another spelling. Nothing where it does not count anyway. Any thread.
-  void end(const std::string& token, std::int64_t now_s);
+  /// Its owner has signed out: it does not count any more, also in another spelling. Nothing where it does not count anyway. Any thread.
+  void revoke(const std::string& token, std::int64_t now_s);
 
  private:
   struct key;
@@ -69,6 +68,34 @@ class token_judge {
   std::shared_ptr<const keys> keys_;
   mutable std::unordered_map<std::string, std::shared_ptr<const person>> seen_;  ///< by their tokens; none of them has ended
   revocation_list revoked_;
+};
+
+/// One attempt to sign in at the issuer (OpenID Connect). While the browser is there, it keeps the attempt's text, and nobody else does: so
+/// the answer may come to another node. State, nonce and the verifier of PKCE (RFC 7636) are digests of that text, so only the browser that
+/// began can end it, and all three belong to one attempt. Immutable.
+class sign_in_attempt {
+ public:
+  static constexpr std::int64_t lasts_s = 600;
+
+  /// `then`: where the browser goes afterwards; without a space.
+  static sign_in_attempt begin(std::string_view then, std::int64_t now_s);
+  /// What text() was. Nothing: it is no attempt, or too old.
+  static std::optional<sign_in_attempt> read(std::string_view text, std::int64_t now_s);
+
+  const std::string& text() const noexcept { return text_; }
+  const std::string& then() const noexcept { return then_; }
+  std::int64_t until_s() const noexcept { return until_s_; }
+
+  std::string state() const;
+  std::string nonce() const;
+  std::string verifier() const;
+  std::string challenge() const;  ///< of the verifier, by the method S256
+
+ private:
+  sign_in_attempt(std::string_view secret, std::int64_t until_s, std::string_view then);
+
+  std::string text_, then_;
+  std::int64_t until_s_;
 };
 
 }  // namespace crema::identity

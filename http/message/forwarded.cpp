@@ -8,7 +8,6 @@
 #include <stdexcept>
 
 #include "behaviors/core/text.hpp"
-#include "http/message/negotiate.hpp"
 
 namespace crema::http {
 
@@ -17,10 +16,8 @@ namespace {
 bool is_alnum(char c) noexcept { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
 
 bool is_port(std::string_view text) noexcept {
-  unsigned port = 0;
-  const auto end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, port);
-  return parsed.ec == std::errc{} && parsed.ptr == end && port >= 1 && port <= 65535;
+  const auto port = parse_number(text);
+  return port && *port >= 1 && *port <= 65535;
 }
 
 // Where the port begins (its colon), or the size.
@@ -36,19 +33,13 @@ std::string_view first_of_list(std::string_view text) noexcept { return trimmed(
 std::string_view usable_prefix(std::string_view text) noexcept {
   while (!text.empty() && text.back() == '/') text.remove_suffix(1);
   if (text.empty() || text.front() != '/' || text.starts_with("//")) return {};
-  const bool plain =
-      std::all_of(text.begin(), text.end(), [](char c) { return is_alnum(c) || c == '/' || c == '-' || c == '_' || c == '.' || c == '~'; });
-  return plain ? text : std::string_view{};
+  return std::ranges::all_of(text, [](char c) { return is_unreserved(c) || c == '/'; }) ? text : std::string_view{};
 }
 
 // `for=`, `proto=` and `host=` of one proxy; without quotes, the address without its port.
 struct forwarded_element {
   std::string_view by_whom, proto, host;
 };
-
-std::string_view unquoted(std::string_view text) noexcept {
-  return text.size() >= 2 && text.front() == '"' && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
-}
 
 // "[2001:db8::1]:4711", "192.0.2.1:80" → the address.
 std::string_view address_of_node(std::string_view node) noexcept {
@@ -68,8 +59,6 @@ forwarded_element parse_element(std::string_view text) {
   }
   return e;
 }
-
-bool is_default_port(std::string_view scheme, std::string_view port) noexcept { return port == (scheme == "https" ? "443" : "80"); }
 
 }  // namespace
 
@@ -138,7 +127,7 @@ void read_forwarded(request& r, const address_list& trusted) {
   std::vector<forwarded_element> elements;
   for (std::string_view rest = r.forwarded; !rest.empty();)
     if (const auto element = take(rest, ','); !element.empty()) elements.push_back(parse_element(element));
-  // Never empty: that somebody speaks for others is known, whoever they are.
+  // Never empty: that somebody speaks for others is known, even if not for whom.
   r.x_forwarded_for = "unknown";
   for (auto at = elements.rbegin(); at != elements.rend(); ++at) {  // from the right: what stands further left may be the client's own
     r.x_forwarded_proto = at->proto;
@@ -159,7 +148,6 @@ std::string base_url(const request& r, std::string_view own_prefix) {
     if (const auto host = first_of_list(r.x_forwarded_host); is_authority(host)) authority = host;
     if (const auto p = first_of_list(r.x_forwarded_port); is_port(p)) port = p;
   }
-  const auto prefix = forwarded_prefix(r);
   std::string url;
   url.reserve(96);
   url.append(scheme).append("://");
@@ -167,9 +155,9 @@ std::string base_url(const request& r, std::string_view own_prefix) {
     url.append(authority);
   } else {
     url.append(authority.substr(0, end_of_host(authority)));
-    if (!is_default_port(scheme, port)) url.append(":").append(port);
+    if (port != (scheme == "https" ? "443" : "80")) url.append(":").append(port);
   }
-  return url.append(prefix).append(own_prefix);
+  return url.append(forwarded_prefix(r)).append(own_prefix);
 }
 
 server_address address_of(const request& r) {

@@ -1,46 +1,26 @@
 #include "http/message/message.hpp"
 
+#include <algorithm>
+#include <boost/url/parse.hpp>
+#include <boost/url/url_view.hpp>
+#include <charconv>
+#include <cstdint>
+
+#include "behaviors/core/text.hpp"
+
 namespace crema::http {
 
 void request::clear() {
   verb = method::get;
   version = 11;
   fetched.reset();
-  for (auto* s : {&target,
-                  &body,
-                  &host,
-                  &accept,
-                  &content_type,
-                  &content_encoding,
-                  &expect,
-                  &authorization,
-                  &if_match,
-                  &if_none_match,
-                  &idempotency_key,
-                  &traceparent,
-                  &tracestate,
-                  &last_event_id,
-                  &user_agent,
-                  &x_forwarded_for,
-                  &x_forwarded_proto,
-                  &x_forwarded_host,
-                  &x_forwarded_port,
-                  &x_forwarded_prefix,
-                  &forwarded,
-                  &transfer_encoding,
-                  &accept_encoding,
-                  &origin,
-                  &access_control_request_method,
-                  &sec_fetch_site,
-                  &crema_read,
-                  &cookie,
-                  &crema_page})
-    s->clear();
+  const auto clear_all = [](auto&... text) { (text.clear(), ...); };
+  clear_all(target, body, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
+            traceparent, tracestate, last_event_id, user_agent, x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port,
+            x_forwarded_prefix, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site,
+            crema_read, cookie, crema_page);
   host_count = 0;
-  has_left = false;
-  has_idempotency_key = false;
-  idempotency_key_repeats = false;
-  has_transfer_encoding = false;
+  has_left = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
 }
 
 std::string_view reason_phrase(unsigned status) noexcept {
@@ -73,6 +53,78 @@ std::string_view reason_phrase(unsigned status) noexcept {
     case 504: return "Gateway Timeout";
     default: return "Unknown";
   }
+}
+
+std::string_view take(std::string_view& rest, char separator) noexcept {
+  std::size_t at = 0;
+  for (bool quoted = false; at < rest.size() && (quoted || rest[at] != separator); ++at) {
+    if (rest[at] == '"') quoted = !quoted;
+    if (quoted && rest[at] == '\\' && at + 1 < rest.size()) ++at;
+  }
+  const auto part = rest.substr(0, at);
+  rest = at == rest.size() ? std::string_view{} : rest.substr(at + 1);
+  return trimmed(part);
+}
+
+bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [&](char x, char y) { return lower(x) == lower(y); });
+}
+
+std::string_view unquoted(std::string_view text) noexcept {
+  return text.size() >= 2 && text.front() == '"' && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
+}
+
+const std::string* uri::parameter(std::string_view name) const noexcept {
+  const auto at = std::find_if(parameters.begin(), parameters.end(), [&](const auto& p) { return p.first == name; });
+  return at == parameters.end() ? nullptr : &at->second;
+}
+
+std::optional<uri> parse_target(std::string_view target) {
+  const boost::core::string_view text(target.data(), target.size());
+  const auto parsed = boost::urls::parse_origin_form(text);
+  if (!parsed) return std::nullopt;
+  uri result;
+  for (const auto segment : parsed->segments()) result.segments.emplace_back(segment);
+  if (!result.segments.empty() && result.segments.back().empty()) result.segments.pop_back();
+  if (parsed->has_query()) {
+    const auto query = parsed->encoded_query();
+    result.query.assign(query.data(), query.size());
+    for (const auto parameter : parsed->params()) result.parameters.emplace_back(parameter.key, parameter.value);
+  }
+  return result;
+}
+
+std::optional<std::uint64_t> parse_number(std::string_view text) noexcept {
+  std::uint64_t n = 0;
+  const auto end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, n);
+  if (text.empty() || parsed.ec != std::errc{} || parsed.ptr != end || n > static_cast<std::uint64_t>(INT64_MAX)) return std::nullopt;
+  return n;
+}
+
+std::optional<std::uint64_t> parse_id(std::string_view text) noexcept {
+  if (text.empty() || text.front() == '0') return std::nullopt;
+  return parse_number(text);
+}
+
+std::string_view without_searched_values(std::string_view target, std::string& room) {
+  const auto query = target.find('?');
+  const auto path = target.substr(0, query);
+  const bool tells = path.find("/search/") != std::string_view::npos || path.find("/session/") != std::string_view::npos;
+  if (query == std::string_view::npos || !tells) return target;
+  room = path;
+  for (auto rest = target.substr(query); !rest.empty();) {
+    const auto parameter = rest.substr(0, rest.find('&', 1));  // with the ? or & before it
+    rest.remove_prefix(parameter.size());
+    const auto equals = parameter.find('=');
+    const auto name = parameter.substr(1, equals - 1);
+    if (name == "page" || name == "size" || name == "sort")
+      room += parameter;
+    else
+      room.append(parameter.substr(0, equals == std::string_view::npos ? 1 : equals + 1)).append("***");
+  }
+  return room;
 }
 
 }  // namespace crema::http

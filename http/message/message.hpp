@@ -1,5 +1,5 @@
-// A request as the router sees it and an answer as it gives it: plain data, no Beast. A session owns one request and uses it
-// again for the next, so that its strings keep their memory.
+// A request as the router sees it and an answer as it gives it: plain data, no Beast; and the syntax of header fields and targets. A
+// session owns one request and uses it again for the next, so that its strings keep their memory.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "behaviors/core/record.hpp"
 #include "behaviors/core/stored.hpp"
@@ -25,7 +26,7 @@ constexpr std::string_view name_of(method m) noexcept {
 struct request {
   http::method verb = method::get;
   unsigned version = 11;  ///< 10 or 11
-  std::string target;     ///< as sent, until check_header() (header_rules.hpp) has brought it into origin form
+  std::string target;     ///< as sent, until check_header() (connection/parser.hpp) has brought it into origin form
   std::string body;
 
   // Headers that mean something here. Empty: not sent (an empty Idempotency-Key is told apart by has_idempotency_key).
@@ -61,11 +62,15 @@ struct request {
   void clear();
 };
 
+inline void append_header(std::string& lines, std::string_view name, std::string_view text) {
+  lines.append(name).append(": ").append(text).append("\r\n");
+}
+
 struct response {
   unsigned status = 200;
-  std::string_view content_type;  ///< a constant
-  std::string body;
-  std::string headers;                               ///< more header lines, each with its CRLF
+  std::string_view content_type = {};  ///< a constant
+  std::string body = {};
+  std::string headers = {};                          ///< more header lines, each with its CRLF
   bool close = false;                                ///< the connection cannot go on after this
   std::optional<std::uint64_t> version = {};         ///< of the aggregate that the body shows
   std::string tag = {};                              ///< its entity tag, without quotes: see representation.hpp
@@ -81,7 +86,7 @@ struct response {
   }
 
   response& header(std::string_view name, std::string_view text) {
-    headers.append(name).append(": ").append(text).append("\r\n");
+    append_header(headers, name, text);
     return *this;
   }
 };
@@ -96,19 +101,51 @@ inline constexpr std::string_view metrics = "text/plain; version=0.0.4; charset=
 inline constexpr std::string_view csv = "text/csv;charset=UTF-8;header=present";
 inline constexpr std::string_view ndjson = "application/x-ndjson";
 inline constexpr std::string_view sse = "text/event-stream";
-// With the parameter by which a client asks for RFC 3339 times: see asked_times() in negotiate.hpp.
+// With the parameter by which a client asks for RFC 3339 times: see asked_times() in representation.hpp.
 inline constexpr std::string_view hal_rfc3339 = "application/hal+json;charset=UTF-8;times=rfc3339";
 inline constexpr std::string_view json_rfc3339 = "application/json;charset=UTF-8;times=rfc3339";
 inline constexpr std::string_view ndjson_rfc3339 = "application/x-ndjson;times=rfc3339";
 inline constexpr std::string_view sse_rfc3339 = "text/event-stream;times=rfc3339";
 }  // namespace content
 
-inline response json_response(unsigned status, std::string body) { return {status, content::json, std::move(body), {}, false}; }
+inline response json_response(unsigned status, std::string body) { return {status, content::json, std::move(body)}; }
+
+inline response redirect(std::string_view to, std::string headers = {}) {
+  append_header(headers, "Location", to);
+  return {302, {}, {}, std::move(headers)};
+}
 
 /// GET and HEAD.
 constexpr bool is_reading(method m) noexcept { return m == method::get || m == method::head; }
 
 /// "Created" for 201.
 std::string_view reason_phrase(unsigned status) noexcept;
+
+/// ASCII case-insensitive equality, as header fields need it.
+bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept;
+/// Takes the part before `separator` off `rest`, trimmed. A separator between quotes is text (RFC 9110, 5.6.4).
+std::string_view take(std::string_view& rest, char separator) noexcept;
+std::string_view unquoted(std::string_view text) noexcept;
+
+/// A request target, taken apart and decoded.
+struct uri {
+  std::vector<std::string> segments;                            ///< decoded; "/" has none, a trailing slash adds none
+  std::vector<std::pair<std::string, std::string>> parameters;  ///< decoded, in order
+  std::string query;                                            ///< as sent, without '?'
+
+  const std::string* parameter(std::string_view name) const noexcept;
+};
+
+/// Origin form ("/orders?page=1"). Nothing where it is not a valid one (a bad escape, a stray character).
+std::optional<uri> parse_target(std::string_view target);
+
+/// A positive integer of at most 63 bits, without sign or leading zero.
+std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
+/// A number of at most 63 bits.
+std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
+
+/// The target as logs and spans may have it: without the values that a finder looks for, which are phone numbers and the like, or that
+/// somebody signs in with. `room` keeps what had to be changed.
+std::string_view without_searched_values(std::string_view target, std::string& room);
 
 }  // namespace crema::http

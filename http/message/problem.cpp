@@ -52,8 +52,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "If-Match names another version than the present one, because somebody changed the resource. Or its ETag is weak (`W/\"3-…\"`): such "
      "a one never matches. Or If-None-Match excludes the present version.",
      "Read the resource, decide again, and send the new ETag. If it is weak, a proxy has changed it when it compressed the answer: send "
-     "the "
-     "version alone, `\"3\"`."},
+     "the version alone, `\"3\"`."},
     {body_too_large, "body-too-large", 413, "Body too large", "The body is larger than the limit (64 KiB by default).",
      "Send less. Operators: http.bodyBytesMax."},
     {uri_too_long, "uri-too-long", 414, "URI too long", "The request target is longer than the limit.",
@@ -145,19 +144,23 @@ void append_member(std::string& out, std::string_view name, std::string_view tex
 std::span<const problem_kind> problem_kinds() noexcept { return kinds; }
 const problem_kind& kind_of(problem_code code) noexcept { return kinds[static_cast<std::size_t>(code)]; }
 
-const problem_kind* find_problem(std::string_view slug) noexcept {
-  const auto at = std::find_if(kinds.begin(), kinds.end(), [&](const auto& k) { return k.slug == slug; });
-  return at == kinds.end() ? nullptr : &*at;
-}
-
 problem to_problem(const rejection& why) {
   problem p{code_of(why), why.detail, why.field, why.retry_after_ms};
   if (why.kind == rejection_kind::overloaded) p.retry_after_ms = std::max<std::int64_t>(1, p.retry_after_ms);
   return p;
 }
 
-problem unreadable_tags(std::string_view name) {
-  return {problem_code::bad_parameter, std::string(name) + ": a list of ETags in quotes or * is expected.", std::string(name)};
+problem bad_parameter(std::string_view name, std::string_view detail) {
+  return {problem_code::bad_parameter, std::string(name).append(": ").append(detail), std::string(name)};
+}
+
+problem invalid_field(std::string_view name, std::string_view detail) {
+  return {problem_code::invalid_field, std::string(name).append(": ").append(detail), std::string(name)};
+}
+
+std::string did_you_mean(std::string_view name, const std::vector<std::string_view>& known) {
+  const auto suggestion = nearest(name, known);
+  return suggestion.empty() ? "" : " Did you mean '" + std::string(suggestion) + "'?";
 }
 
 problem unauthorized(std::string detail, std::string_view more) {
@@ -175,12 +178,8 @@ response render(const problem& p, const request& r) {
   response answer{kind.status, content::problem, {}, p.headers, p.close};
   auto& out = answer.body;
   out.reserve(512);
-  out.append("{\"type\":\"")
-      .append(prefix)
-      .append("/problems/")
-      .append(kind.slug)
-      .append("\",\"status\":")
-      .append(std::to_string(kind.status));
+  out.append("{\"type\":\"").append(prefix).append("/problems/").append(kind.slug);
+  out.append("\",\"status\":").append(std::to_string(kind.status));
   append_member(out, "title", kind.title);
   append_member(out, "detail", detail);
   append_member(out, "instance", path);

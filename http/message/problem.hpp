@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "behaviors/core/result.hpp"
 #include "http/message/message.hpp"
@@ -54,7 +55,6 @@ struct problem_kind {
 };
 std::span<const problem_kind> problem_kinds() noexcept;
 const problem_kind& kind_of(problem_code code) noexcept;
-const problem_kind* find_problem(std::string_view slug) noexcept;
 
 struct problem {
   problem_code code = problem_code::internal;
@@ -66,10 +66,19 @@ struct problem {
 };
 
 problem to_problem(const rejection& why);
-/// A condition that is no list of entity tags; `name`: of its header.
-problem unreadable_tags(std::string_view name);
-/// Who sends the request has not proven who he is. `more`: of WWW-Authenticate, behind the scheme.
+/// The client has not proven who it is. `more`: of WWW-Authenticate, behind the scheme.
 problem unauthorized(std::string detail, std::string_view more = {});
+/// What a person is told who may not do something. It says nothing of what is there.
+inline problem not_allowed(std::string detail) { return {problem_code::forbidden, std::move(detail)}; }
+inline problem invalid_target() { return {problem_code::bad_request, "The request target is not a valid one."}; }
+/// The detail begins with the name: "size: a number is expected."
+problem bad_parameter(std::string_view name, std::string_view detail);
+problem invalid_field(std::string_view name, std::string_view detail);
+/// A condition that is no list of entity tags; `name`: of its header.
+inline problem unreadable_tags(std::string_view name) { return bad_parameter(name, "a list of ETags in quotes or * is expected."); }
+/// " Did you mean 'qty'?", or "" where none of the known names is near.
+std::string did_you_mean(std::string_view name, const std::vector<std::string_view>& known);
+
 response render(const problem& p, const request& r);
 inline response render(const rejection& why, const request& r) { return render(to_problem(why), r); }
 

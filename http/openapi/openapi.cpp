@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "http/access/session_cookie.hpp"
+#include "http/access/doorkeeper.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
 

@@ -21,12 +21,12 @@ bool fits(const fixed_path& p, std::span<const std::string> segments) noexcept {
   return path.empty();
 }
 
-std::string item_allow(const resource_entry& e) {
-  std::string allow = "GET, HEAD, OPTIONS";
-  if (e.takes(verb::patch)) allow += ", PATCH";
-  if (e.takes(verb::replace)) allow += ", PUT";
-  if (e.takes(verb::remove)) allow += ", DELETE";
-  return allow;
+bool lists_method(std::string_view allow, std::string_view name) noexcept {
+  for (std::size_t at = allow.find(name); at != std::string_view::npos; at = allow.find(name, at + 1)) {
+    const auto end = at + name.size();
+    if ((at == 0 || allow[at - 1] == ' ') && (end == allow.size() || allow[end] == ',')) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -67,16 +67,12 @@ std::optional<bool> route_table::reads_data(std::string_view path) const noexcep
   return std::nullopt;
 }
 
-route_id route_table::add_template(std::string path) {
-  templates_.push_back(std::move(path));
-  return static_cast<route_id>(templates_.size() - 1);
-}
-
 void route_table::add(collection_ref ref, const resource_declaration& declared, const context_declaration* context) {
-  resource_entry e;
-  e.ref = ref;
-  e.declared = &declared;
-  e.context = context;
+  const auto add_template = [this](std::string path) {
+    templates_.push_back(std::move(path));
+    return static_cast<route_id>(templates_.size() - 1);
+  };
+  resource_entry e{ref, &declared, context};
   const std::string base = "/" + declared.collection;
   e.collection_route = add_template(base);
   e.item_route = add_template(base + "/{id}");
@@ -86,9 +82,32 @@ void route_table::add(collection_ref ref, const resource_declaration& declared, 
   }
   e.search_route = add_template(base + "/search");
   for (const auto& f : declared.finders) e.finder_routes.push_back(add_template(base + "/search/" + f.name));
-  e.collection_allow = e.takes(verb::create) ? "GET, HEAD, OPTIONS, POST" : "GET, HEAD, OPTIONS";
-  e.item_allow = item_allow(e);
+  e.collection_allow = e.item_allow = read_only;
+  if (e.takes(verb::create)) e.collection_allow += ", POST";
+  if (e.takes(verb::patch)) e.item_allow += ", PATCH";
+  if (e.takes(verb::replace)) e.item_allow += ", PUT";
+  if (e.takes(verb::remove)) e.item_allow += ", DELETE";
   resources_.push_back(std::move(e));
+}
+
+std::string allow_lines(std::string_view allow) {
+  std::string lines;
+  append_header(lines, "Allow", allow);
+  if (lists_method(allow, "PATCH")) lines.append(accept_patch);
+  return lines;
+}
+
+problem method_not_allowed(const request& r, std::string_view allow) {
+  problem p{problem_code::method_not_allowed,
+            std::string(r.verb == method::other ? "This method" : name_of(r.verb)) + " is not possible here."};
+  p.headers = allow_lines(allow);
+  return p;
+}
+
+std::optional<response> refuse_method(const request& r, std::string_view allow) {
+  if (r.verb == method::options) return response{200, {}, {}, allow_lines(allow)};
+  if (r.verb != method::other && lists_method(allow, name_of(r.verb))) return std::nullopt;
+  return render(method_not_allowed(r, allow), r);
 }
 
 }  // namespace crema::http

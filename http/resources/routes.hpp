@@ -1,5 +1,5 @@
 // Every path that exists: those that all systems have, and those that come from the declaration. Made once at start; immutable afterwards,
-// any thread may read it. A route's number indexes templates(), which name it in metrics, and traits().
+// any thread may read it. A route's number indexes templates(), which name it in metrics, and traits_of().
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "behaviors/core/front_door.hpp"
+#include "http/message/problem.hpp"
 
 namespace crema::http {
 
@@ -19,22 +20,23 @@ using route_id = std::uint16_t;
 /// Of requests for what is not there.
 inline constexpr route_id unmatched = 0;
 inline constexpr std::string_view read_only = "GET, HEAD, OPTIONS";
+inline constexpr std::string_view accept_patch = "Accept-Patch: application/merge-patch+json, application/json\r\n";
 
-/// What holds for a path. Without any, it shows data: to who may read them, and only he may keep the answer.
+/// What holds for a path. Without any, it shows data: to those who may read them, and only they may keep the answer.
 enum class path_trait : std::uint16_t {
   none = 0,
   for_everybody = 1,   ///< says nothing of anybody: links, schemas, probes
   is_document = 2,     ///< holds nobody's data, so anybody may keep the answer
-  is_unkept = 4,       ///< nobody may
+  no_store = 4,        ///< nobody may
   is_operation = 8,    ///< for operators: kept by nobody, leaves no span, and each change is audited
-  is_management = 16,  ///< behind http.managementToken where nobody is asked who he is
+  is_management = 16,  ///< behind http.managementToken where nobody is asked for an identity
   for_managers = 32,   ///< of an operation: they may look, too
   by_leader = 64,      ///< it shows or changes actors, which only the leader of a cluster has
   reads_data = 128,    ///< of the system: see route_table::reads_data
   is_page = 256,       ///< leaves no span; what is below it belongs to it
   is_fault = 512,      ///< there only where faults.enabled is set
   changes_by_get = 1024,
-  above_systems = 2048  ///< also there where a server has several, for all of them: see mounts
+  above_systems = 2048  ///< also there where a server has several, for all of them: see router
 };
 constexpr path_trait operator|(path_trait a, path_trait b) noexcept {
   return static_cast<path_trait>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
@@ -64,8 +66,8 @@ struct resource_entry {
   const resource_declaration* declared = nullptr;
   const context_declaration* context = nullptr;  ///< nullptr: a view
   route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0;
-  std::vector<route_id> finder_routes;       ///< as declared->finders
-  std::string collection_allow, item_allow;  ///< values of Allow
+  std::vector<route_id> finder_routes = {};            ///< as declared->finders
+  std::string collection_allow = {}, item_allow = {};  ///< values of Allow
 
   /// The verb's declaration, or nullptr. `status` only narrows a PATCH.
   const verb_declaration* find(verb v, std::string_view status = {}) const noexcept;
@@ -91,12 +93,17 @@ class route_table {
 
  private:
   void add(collection_ref ref, const resource_declaration& declared, const context_declaration* context);
-  route_id add_template(std::string path);
 
   std::span<const fixed_path> fixed_;
   std::vector<resource_entry> resources_;
   std::unordered_map<std::string_view, std::size_t> by_collection_;
   std::vector<std::string> templates_;
 };
+
+/// The header lines Allow and, where PATCH is among `allow` ("GET, HEAD, OPTIONS, PATCH"), Accept-Patch.
+std::string allow_lines(std::string_view allow);
+problem method_not_allowed(const request& r, std::string_view allow);
+/// The answer if the method is not one of `allow`: OPTIONS itself, or 405 with Allow. Nothing: go on.
+std::optional<response> refuse_method(const request& r, std::string_view allow);
 
 }  // namespace crema::http

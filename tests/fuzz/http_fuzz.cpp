@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "http/message/negotiate.hpp"
+#include "http/message/representation.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_front_door.hpp"
 #include "tests/sim/transport.hpp"

@@ -7,7 +7,7 @@
 
 #include "behaviors/core/json.hpp"
 #include "behaviors/systems.hpp"
-#include "http/resources/commands.hpp"
+#include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;

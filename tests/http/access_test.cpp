@@ -2,9 +2,8 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "http/access/open_requests.hpp"
-#include "http/access/page_origin.hpp"
-#include "http/access/session_cookie.hpp"
+#include "http/access/doorkeeper.hpp"
+#include "http/access/limits.hpp"
 
 namespace crema::http::access_test {
 

@@ -1,12 +1,10 @@
 // Which content coding a reader gets, and whether it can be read back.
-#include "http/message/compression.hpp"
+#include "http/message/representation.hpp"
 
 #include <zlib.h>
 #include <zstd.h>
 
 #include <catch2/catch.hpp>
-
-#include "http/message/representation.hpp"
 
 namespace crema::http::compression_test {
 

@@ -1,10 +1,8 @@
 // What is refused before anything else looks at a request, and the one form that the rest see.
-#include "http/connection/header_rules.hpp"
+#include "http/connection/parser.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <catch2/catch.hpp>
-
-#include "http/connection/parser.hpp"
 
 namespace crema::http::header_rules_test {
 

@@ -1,5 +1,5 @@
 // Who may manage: with a token whoever sends it, without one a program on this machine.
-#include "http/access/management_guard.hpp"
+#include "http/access/doorkeeper.hpp"
 
 #include <catch2/catch.hpp>
 #include <string>

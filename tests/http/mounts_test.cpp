@@ -1,5 +1,5 @@
 // Several systems below their prefixes, and what stands above them.
-#include "http/handlers/mounts.hpp"
+#include "http/handlers/router.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
@@ -16,7 +16,7 @@ namespace {
 struct house {
   fake::door cafe, hotel;
   server_settings settings;
-  mounts systems{settings, {{"/cafe", &cafe}, {"/hotel", &hotel}}};
+  router systems{settings, {{"/cafe", &cafe}, {"/hotel", &hotel}}};
 
   static request get(std::string target) {
     request r;
@@ -27,7 +27,7 @@ struct house {
   route_id route(const std::string& target) const {
     const auto r = get(target);
     const auto* const at = systems.find(target);
-    return at == nullptr ? systems.route_above(r).route : static_cast<route_id>(at->first_route + at->routes.route(r).route);
+    return at == nullptr ? systems.route_above(r).route : static_cast<route_id>(at->first_route + http::route(*at, r).route);
   }
   response above(const std::string& target, method m = method::get) const {
     auto r = get(target);
@@ -42,18 +42,18 @@ struct house {
 TEST_CASE("mounts: one system without a prefix has every path") {
   fake::door door;
   const server_settings settings;
-  const mounts one(settings, {{"", &door}});
+  const router one(settings, {{"", &door}});
   REQUIRE(one.find("/cups/1") != nullptr);
   CHECK(one.find("/cups/1") == one.find("*"));
   CHECK(one.find("/")->first_route == 0);
-  CHECK(one.templates() == one.find("/")->routes.table().templates());
+  CHECK(one.templates() == one.find("/")->table.templates());
 }
 
 TEST_CASE("mounts: a prefix is a whole segment") {
   const house h;
   const auto* hotel = h.systems.find("/hotel/cups/1");
   REQUIRE(hotel != nullptr);
-  CHECK(hotel->routes.prefix() == "/hotel");
+  CHECK(hotel->prefix == "/hotel");
   for (const auto* target : {"/hotel", "/hotel/", "/hotel?x=1"}) CHECK(h.systems.find(target) == hotel);
   for (const auto* target : {"/", "*", "/hotels", "/x/hotel", "hotel", ""}) CHECK(h.systems.find(target) == nullptr);
 }
@@ -69,13 +69,14 @@ TEST_CASE("mounts: each system's routes have names of their own") {
 
 TEST_CASE("mounts: who may keep an answer is said in the row of its path, below a prefix or not") {
   const house h;
-  const auto kept_by = [&](const char* path) { return h.systems.kept_by(h.route(path)); };
+  const auto cache_policy_of = [&](const char* path) { return h.systems.cache_policy_of(h.route(path)); };
   for (const auto* path :
        {"/nope", "/hotel/nope", "/actuator/health", "/actuator/prometheus", "/hotel/actuator/info", "/hotel/session", "/hotel/events"})
-    CHECK(kept_by(path) == keepers::nobody);
-  for (const auto* path : {"/", "/hotel", "/hotel/cups", "/hotel/cups/1", "/hotel/profile"}) CHECK(kept_by(path) == keepers::reader);
+    CHECK(cache_policy_of(path) == cache_policy::no_store);
+  for (const auto* path : {"/", "/hotel", "/hotel/cups", "/hotel/cups/1", "/hotel/profile"})
+    CHECK(cache_policy_of(path) == cache_policy::private_cache);
   for (const auto* path : {"/problems/conflict", "/hotel/openapi.json", "/hotel/profile/cups", "/hotel/ui/orders"})
-    CHECK(kept_by(path) == keepers::everybody);
+    CHECK(cache_policy_of(path) == cache_policy::shared_cache);
 }
 
 TEST_CASE("mounts: requests of operators and of pages leave no span") {
@@ -118,10 +119,10 @@ TEST_CASE("mounts: health above the systems is UP only if each is") {
 TEST_CASE("mounts: what cannot be served is refused at the start") {
   fake::door a, b;
   const server_settings settings;
-  CHECK_THROWS_AS(mounts(settings, {}), std::invalid_argument);
-  CHECK_THROWS_AS(mounts(settings, {{"", &a}, {"/b", &b}}), std::invalid_argument);
+  CHECK_THROWS_AS(router(settings, {}), std::invalid_argument);
+  CHECK_THROWS_AS(router(settings, {{"", &a}, {"/b", &b}}), std::invalid_argument);
   for (const auto* prefix : {"b", "/", "/a/b", "/a?b", "/a%20"})
-    CHECK_THROWS_AS(mounts(settings, {{"/a", &a}, {prefix, &b}}), std::invalid_argument);
+    CHECK_THROWS_AS(router(settings, {{"/a", &a}, {prefix, &b}}), std::invalid_argument);
 }
 
 }  // namespace crema::http::mounts_test

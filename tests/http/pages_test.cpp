@@ -4,8 +4,8 @@
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "http/handlers/mounts.hpp"
-#include "http/message/negotiate.hpp"
+#include "http/handlers/router.hpp"
+#include "http/message/representation.hpp"
 #include "tests/http/fake_front_door.hpp"
 
 namespace crema::http::pages_test {
@@ -35,8 +35,8 @@ struct shop {
   shop() { settings.pages = files; }
   response answer(const request& r, const std::string& prefix = {}) {
     doorkeeper people(settings);
-    const router routes(settings, door, people, prefix);
-    return std::get<response>(routes.route(r).what);
+    const site served(settings, {prefix, &door}, people);
+    return std::get<response>(route(served, r).what);
   }
 };
 
@@ -113,7 +113,7 @@ TEST_CASE("pages: a browser at the root is led to them, a program gets links") {
 
 TEST_CASE("pages: above several systems a browser is led to the first one's") {
   shop s;
-  const mounts systems(s.settings, {{"/cafe", &s.door}, {"/hotel", &s.other}});
+  const router systems(s.settings, {{"/cafe", &s.door}, {"/hotel", &s.other}});
   const auto at_root = [&](std::string_view accept) { return std::get<response>(systems.route_above(get("/", accept)).what); };
   CHECK(has(at_root(firefox), "Location: /cafe/ui/"));
   CHECK(at_root("*/*").status == 200);
@@ -130,11 +130,11 @@ TEST_CASE("pages: a build without them says so, and leads nobody there") {
 
 TEST_CASE("pages: what has a hash in its name is kept for a year, the rest is asked about") {
   shop s;
-  const mounts systems(s.settings, {{"/cafe", &s.door}});
+  const router systems(s.settings, {{"/cafe", &s.door}});
   const auto* const at = systems.find("/cafe/ui/");
   const auto never_changes = [&](const char* path) {
-    const auto todo = at->routes.route(get(path));
-    CHECK(systems.kept_by(static_cast<route_id>(at->first_route + todo.route)) == keepers::everybody);
+    const auto todo = route(*at, get(path));
+    CHECK(systems.cache_policy_of(static_cast<route_id>(at->first_route + todo.route)) == cache_policy::shared_cache);
     return std::get<response>(todo.what).never_changes;
   };
   CHECK(never_changes("/cafe/ui/app-5QZ3K2AB.js"));

@@ -1,13 +1,12 @@
 // The small pure parts of http/: negotiation, forwarding, targets, tags, paging links, rate limiting.
 #include <catch2/catch.hpp>
 
-#include "http/access/rate_limiter.hpp"
-#include "http/connection/trace_sampler.hpp"
+#include "http/access/limits.hpp"
+#include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"
-#include "http/message/negotiate.hpp"
-#include "http/message/uri.hpp"
-#include "http/resources/csv.hpp"
-#include "http/resources/paging.hpp"
+#include "http/message/message.hpp"
+#include "http/message/representation.hpp"
+#include "http/resources/rows.hpp"
 
 namespace crema::http::pieces_test {
 
@@ -308,8 +307,8 @@ TEST_CASE("rate limit: what is charged counts as requests, and leaves nobody in 
   CHECK(limiter.take("1.2.3.4", 1000).allowed);
 }
 
-TEST_CASE("allowances: a person has the highest of his roles, by his name or else by his token") {
-  allowances all({"customer=1", "barista=100"}, 2);
+TEST_CASE("role_rate_limits: a person has the highest of his roles, by his name or else by his token") {
+  role_rate_limits all({"customer=1", "barista=100"}, 2);
   const auto take = [&](const identity::person& who, std::string_view token) { return all.take(who, client_of(who, token), 0); };
   const identity::person kim{"kim", {"customer"}, {}, 0}, lee{"lee", {"customer"}, {}, 0}, nobody{"", {"customer"}, {}, 0};
   CHECK(take(kim, "a")->remaining == 1);
@@ -323,7 +322,7 @@ TEST_CASE("allowances: a person has the highest of his roles, by his name or els
   CHECK(take(both, "")->allowed);
   CHECK_FALSE(take(free, ""));
   CHECK_FALSE(take(of_keycloak, "")->allowed);
-  CHECK_FALSE(allowances({}, 1).take(kim, 1, 0));
+  CHECK_FALSE(role_rate_limits({}, 1).take(kim, 1, 0));
 }
 
 TEST_CASE("targets: logs are not told what is searched for, or signed in with") {

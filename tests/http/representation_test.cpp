@@ -4,8 +4,6 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "http/message/etag.hpp"
-
 namespace crema::http::representation_test {
 
 namespace {
@@ -119,17 +117,17 @@ TEST_CASE("conditions: only a successful reading of what may be kept has any") {
 }
 
 TEST_CASE("append_cache_lines: who may keep an answer, and for whom it is") {
-  const auto lines = [](keepers by, bool never_changes, bool is_compressed) {
+  const auto lines = [](cache_policy by, bool never_changes, bool is_compressed) {
     std::string head;
     append_cache_lines(head, by, never_changes, is_compressed);
     return head;
   };
-  CHECK(lines(keepers::nobody, false, true) == "Cache-Control: no-store\r\n");
-  CHECK(lines(keepers::reader, false, true) == "Cache-Control: private, no-cache\r\nVary: Accept, Accept-Encoding\r\n");
-  CHECK(lines(keepers::reader, false, false) == "Cache-Control: private, no-cache\r\nVary: Accept\r\n");
-  CHECK(lines(keepers::everybody, false, true) == "Cache-Control: no-cache\r\nVary: Accept-Encoding\r\n");
-  CHECK(lines(keepers::everybody, false, false) == "Cache-Control: no-cache\r\n");
-  CHECK(lines(keepers::everybody, true, true) == "Cache-Control: public, max-age=31536000, immutable\r\nVary: Accept-Encoding\r\n");
+  CHECK(lines(cache_policy::no_store, false, true) == "Cache-Control: no-store\r\n");
+  CHECK(lines(cache_policy::private_cache, false, true) == "Cache-Control: private, no-cache\r\nVary: Accept, Accept-Encoding\r\n");
+  CHECK(lines(cache_policy::private_cache, false, false) == "Cache-Control: private, no-cache\r\nVary: Accept\r\n");
+  CHECK(lines(cache_policy::shared_cache, false, true) == "Cache-Control: no-cache\r\nVary: Accept-Encoding\r\n");
+  CHECK(lines(cache_policy::shared_cache, false, false) == "Cache-Control: no-cache\r\n");
+  CHECK(lines(cache_policy::shared_cache, true, true) == "Cache-Control: public, max-age=31536000, immutable\r\nVary: Accept-Encoding\r\n");
 }
 
 }  // namespace crema::http::representation_test

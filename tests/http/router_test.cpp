@@ -20,11 +20,11 @@ struct setup {
   server_settings settings;
   std::string prefix;
   std::optional<doorkeeper> people;
-  std::optional<router> routes;
+  std::optional<site> served;
 
-  router& get() {
-    if (!routes) routes.emplace(settings, door, people.emplace(settings), prefix);
-    return *routes;
+  site& get() {
+    if (!served) served.emplace(settings, mounted{prefix, &door}, people.emplace(settings));
+    return *served;
   }
   request make(method m, std::string target, std::string body = {}) {
     request r;
@@ -38,7 +38,7 @@ struct setup {
     return r;
   }
   response run(const request& r) {
-    auto a = get().route(r);
+    auto a = route(get(), r);
     if (auto* done = std::get_if<response>(&a.what)) return *done;
     if (auto* later = std::get_if<background_plan>(&a.what)) return later->run();
     if (auto* op = std::get_if<operation_plan>(&a.what)) {
@@ -48,7 +48,7 @@ struct setup {
     }
     auto& plan = std::get<ask_plan>(a.what);
     response answer;
-    door.ask(plan.command, [&](const command_answer& got) { answer = get().answered(r, plan, got); });
+    door.ask(plan.command, [&](const command_answer& got) { answer = answered(get(), r, plan, got); });
     return answer;
   }
   response run(method m, std::string target, std::string body = {}) { return run(make(m, std::move(target), std::move(body))); }
@@ -374,7 +374,7 @@ TEST_CASE("router: slow queries leave the io thread, others do not") {
   setup s;
   const auto kept = [&](const char* target) {
     const auto r = s.make(method::get, target);
-    return std::holds_alternative<response>(s.get().route(r).what);
+    return std::holds_alternative<response>(route(s.get(), r).what);
   };
   CHECK(kept("/cups"));
   CHECK(kept("/cups?sort=id,desc"));
@@ -483,7 +483,7 @@ TEST_CASE("router: the OpenAPI document has every path, with the methods that it
   s.settings.faults_enabled = true;
   s.door.put("010", 1);
   const auto paths = json::parse(s.run(method::get, "/openapi.json").body)["paths"];
-  for (auto path : s.get().table().templates()) {
+  for (auto path : s.get().table.templates()) {
     if (path == "unmatched" || path.starts_with("/ui/")) continue;  // what a browser shows is no part of the API
     for (const auto& [several, one] :
          {std::pair{std::string("{action}"), "stop"}, {std::string("{change}"), "drain"}, {std::string("{collection}"), "cups"}})
@@ -507,7 +507,7 @@ TEST_CASE("router: the OpenAPI document has every path, with the methods that it
       CHECK(item.contains(m) == allowed);
     }
   }
-  s.routes.reset();
+  s.served.reset();
   s.settings.faults_enabled = false;
   CHECK_FALSE(json::parse(s.run(method::get, "/openapi.json").body)["paths"].contains("/makeZombie"));
 }
@@ -610,7 +610,7 @@ TEST_CASE("router: operations and their token") {
   CHECK((s.door.wanted_backup.incremental && s.door.wanted_backup.directory == "/tmp/y"));
   CHECK(s.run(method::post, "/actuator/backup", R"({"directory":"/tmp/x","incremental":"yes"})").status == 422);
   CHECK(s.run(method::post, "/actuator/backup", R"({})").status == 422);
-  s.get().set_draining();
+  s.get().is_draining = true;
   CHECK(s.run(method::get, "/actuator/health/readiness").status == 503);
   CHECK(s.run(method::get, "/actuator/health/liveness").status == 200);
 
@@ -622,7 +622,7 @@ TEST_CASE("router: operations and their token") {
   CHECK(guarded.run(r).status == 401);
   r.authorization = "bearer secret";
   CHECK(guarded.run(r).status == 200);
-  guarded.get().set_management_token("another");
+  guarded.get().people.management.set_token("another");
   CHECK(guarded.run(r).status == 401);
   r.authorization = "Bearer another";
   CHECK(guarded.run(r).status == 200);
@@ -722,14 +722,14 @@ TEST_CASE("router: where an event stream begins and what it filters") {
   setup s;
   for (int i = 0; i < 10; ++i) s.door.put("010", 1);
   auto r = s.make(method::get, "/events?from=5&type=CupPlaced&context=cup&id=1");
-  auto plan = std::get<stream_plan>(s.get().route(r).what);
+  auto plan = std::get<stream_plan>(route(s.get(), r).what);
   CHECK(plan.query.from == 5);
   CHECK(plan.query.id == 1);
   CHECK_FALSE(plan.sse);
   CHECK_FALSE(plan.follow);
   r.accept = "text/event-stream";
   r.last_event_id = "7";
-  plan = std::get<stream_plan>(s.get().route(r).what);
+  plan = std::get<stream_plan>(route(s.get(), r).what);
   CHECK(plan.sse);
   CHECK(plan.follow);
   CHECK(plan.query.from == 8);
@@ -737,7 +737,7 @@ TEST_CASE("router: where an event stream begins and what it filters") {
     CHECK(s.run(method::get, std::string("/events?") + bad).status == 400);
   CHECK(s.run(method::get, "/cups/99/events").status == 404);
   const auto history = s.make(method::get, "/cups/1/events");
-  CHECK(std::get<stream_plan>(s.get().route(history).what).query.id == 1);
+  CHECK(std::get<stream_plan>(route(s.get(), history).what).query.id == 1);
 }
 
 TEST_CASE("router: a place of another history, or ahead of this one's end, is lost, and said to be") {
@@ -747,7 +747,7 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
     auto r = s.make(method::get, "/events" + (from.empty() ? "" : "?from=" + from));
     r.last_event_id = last_event_id;
     r.accept = accept;
-    return s.get().route(r);
+    return route(s.get(), r);
   };
   for (const std::string place : {"0", "1", "2", "00000000000feed1-1", "00000000000feed1-2"}) {
     CAPTURE(place);
@@ -766,7 +766,7 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
     CHECK_FALSE(std::get<stream_plan>(routed(from, last_event_id, "text/event-stream").what).lost.empty());
     auto history = s.make(method::get, "/cups/1/events?from=" + from);
     history.last_event_id = last_event_id;
-    CHECK(std::get<response>(s.get().route(history).what).status == 410);
+    CHECK(std::get<response>(route(s.get(), history).what).status == 410);
   }
   for (const auto* bad : {"-1", "feed1-1", "00000000000FEED1-1", "00000000000feed1-", "00000000000feed1-x"})
     CHECK(std::get<response>(routed(bad, "", "application/x-ndjson").what).status == 400);

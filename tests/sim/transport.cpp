@@ -4,9 +4,8 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/error.hpp>
 
-#include "http/connection/header_rules.hpp"
-#include "http/connection/ids.hpp"
 #include "http/connection/parser.hpp"
+#include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
@@ -70,7 +69,7 @@ exchange_ptr transport::send(std::string_view bytes) {
   } else {
     r.trace = new_trace(id_state_);
   }
-  if (!door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->routes.reads_data(r))
+  if (!door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
     route(x);
   else
     door_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
@@ -86,14 +85,14 @@ exchange_ptr transport::send(std::string_view bytes) {
 }
 
 void transport::route(const exchange_ptr& x) try {
-  carry_out(x, systems_.find(x->request.target)->routes.route(x->request));
+  carry_out(x, http::route(*systems_.find(x->request.target), x->request));
 } catch (const query_refused& e) {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
 }
 
 void transport::carry_out(const exchange_ptr& x, action todo) {
-  x->kept = systems_.kept_by(todo.route) != keepers::nobody && !std::holds_alternative<stream_plan>(todo.what);
+  x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
   if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
   if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);
   answer(
@@ -110,10 +109,10 @@ void transport::carry_out(const exchange_ptr& x, action todo) {
 void transport::ask(const exchange_ptr& x, ask_plan plan) {
   auto command = plan.command;
   x->plan.emplace(std::move(plan));
-  const auto* routes = &systems_.find(x->request.target)->routes;
-  door_.ask(std::move(command), [x, routes](const command_answer& a) {
+  const auto* at = systems_.find(x->request.target);
+  door_.ask(std::move(command), [x, at](const command_answer& a) {
     answer(
-        *x, [&] { return routes->answered(x->request, *x->plan, a); }, !a.refused);
+        *x, [&] { return answered(*at, x->request, *x->plan, a); }, !a.refused);
   });
 }
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "http/handlers/mounts.hpp"
+#include "http/handlers/router.hpp"
 
 namespace crema::sim {
 
@@ -47,7 +47,7 @@ class transport {
   const http::server_settings settings_;
   front_door& door_;
   const actors::clock& time_;
-  http::mounts systems_;
+  http::router systems_;
   std::uint64_t id_state_;  // of the generator for trace ids
   std::vector<exchange_ptr> open_;
 };

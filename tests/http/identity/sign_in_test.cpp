@@ -2,7 +2,6 @@
 #include <catch2/catch.hpp>
 
 #include "http/identity/digest.hpp"
-#include "http/identity/sign_in_attempt.hpp"
 #include "http/identity/tokens.hpp"
 
 namespace crema::identity::sign_in_test {

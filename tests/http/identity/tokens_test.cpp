@@ -120,7 +120,7 @@ TEST_CASE("tokens: given somebody who signs out, then his token does not count, 
   spelling.back() = letters[letters.find(token.back()) ^ 1U];
   REQUIRE(judge.judge(token, now_s).who);
   REQUIRE(judge.judge(spelling, now_s).who);
-  judge.end(token, now_s);
+  judge.revoke(token, now_s);
   for (const auto& again : {token, spelling}) CHECK(judge.judge(again, now_s).refused == "Whose token it is has signed out.");
   CHECK(judge.judge(other, now_s).who);
   judge.reload();

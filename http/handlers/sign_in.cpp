@@ -1,13 +1,87 @@
-// How a browser signs in at the issuer: there by /session/sign-in, and back by /session/callback.
+// How a browser signs in and out: with a token by /session, or at the issuer by /session/sign-in and back by /session/callback.
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
-#include "http/access/session_cookie.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/identity/claims.hpp"
 
 namespace crema::http {
 
 namespace {
+
+using nlohmann::json;
+
+// The name that people use, if the token has one.
+std::string shown_name(const identity::person& who) {
+  for (const auto* const claim : {"name", "preferred_username"})
+    if (const auto found = who.claims.find(claim); found != who.claims.end() && found->is_string()) return found->get<std::string>();
+  return identity::name_of(who);
+}
+
+// Without what a selection takes along. Empty: it is no token, which is of visible characters of ASCII.
+std::string pasted(const std::string& text) {
+  constexpr std::string_view blank = " \t\r\n";
+  const auto begin = std::min(text.find_first_not_of(blank), text.size());
+  auto token = text.substr(begin, text.find_last_not_of(blank) + 1 - begin);
+  const bool is_visible = std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; });
+  return is_visible ? token : std::string();
+}
+
+json to_json(const scalar& s) {
+  if (const auto* const number = std::get_if<std::int64_t>(&s)) return *number;
+  const auto* const text = std::get_if<std::string_view>(&s);
+  return text != nullptr ? json(*text) : json();
+}
+
+// By which fields the person's own rows are found, as the token says.
+json own_values(const identity::person& who, const std::vector<resource_entry>& resources) {
+  json own = json::object();
+  for (const auto& entry : resources)
+    for (const auto& grant : entry.declared->grants) {
+      if (!grant.own || !who.has(grant.role)) continue;
+      const auto& field = entry.declared->row->fields[*grant.own];
+      std::string text;
+      if (const auto value = own_value(who, field, text)) own[std::string(field.name)] = to_json(*value);
+    }
+  return own;
+}
+
+response describe_session(const site& s, const identity::person* who) {
+  json said{{"asks", s.people.asks()}};
+  if (who != nullptr) {
+    said.update({{"signedIn", true}, {"name", shown_name(*who)}, {"roles", who->roles}, {"own", own_values(*who, s.table.resources())}});
+    if (who->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({who->until_s * 1000});  // else: for ever
+  } else if (s.people.asks()) {
+    said.update({{"signedIn", false}, {"issuer", s.people.issuer() != nullptr}});
+  }
+  return json_document(said);
+}
+
+response sign_in(const site& s, const request& r) {
+  const auto parsed = parse_body(r, s.settings.json_depth_max);
+  if (const auto* const p = std::get_if<problem>(&parsed)) return render(*p, r);
+  const auto token = pasted(identity::text_at(std::get<json>(parsed), "token"));
+  if (token.empty()) return render(invalid_field("token", "the text of a token is expected: visible characters of ASCII."), r);
+  if (!s.people.asks()) return describe_session(s, nullptr);
+  const auto admitted = s.people.admit(token, r.now);
+  if (const auto* const refused = std::get_if<problem>(&admitted)) return render(*refused, r);
+  auto cookie = begin_session(token, s.path_ahead(r));
+  if (!cookie) return render(invalid_field("token", too_long_for_a_cookie), r);
+  const auto& who = *std::get<person_ptr>(admitted);
+  auto answer = describe_session(s, &who);
+  answer.headers += *cookie;
+  answer.signed_in_or_out = identity::name_of(who);
+  return answer;
+}
+
+response sign_out(const site& s, const request& r) {
+  response answer{204, {}, {}, end_session(s.path_ahead(r))};
+  const auto token = cookie_value(r, session_cookie);
+  if (token.empty() || !s.people.asks()) return answer;
+  const auto admitted = s.people.admit(token, r.now);
+  if (const auto* const who = std::get_if<person_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**who);
+  s.people.sign_out(token, r.now);
+  return answer;
+}
 
 using identity::sign_in_attempt;
 
@@ -27,11 +101,6 @@ bool leads_to_a_page(std::string_view path) {
                      [](char c) { return c > ' ' && c < '\x7f' && c != '"' && c != ',' && c != ';' && c != '\\'; });
 }
 
-response redirect(const std::string& to, std::string cookies) {
-  response there{302, {}, {}, std::move(cookies), false};
-  return std::move(there.header("Location", to));
-}
-
 // A browser that was refused goes on to the page for signing in, which says so in its language.
 response end_attempt(const site& s, response answer, const request& r) {
   answer.headers += *attempt_line({}, s.path_ahead(r), 0);
@@ -47,15 +116,23 @@ response take_issued(const site& s, const request& r, const std::variant<issuer_
   const auto& [token, who] = std::get<doorkeeper::issued>(chosen);
   const auto path = s.path_ahead(r);
   const auto cookie = begin_session(token, path);
-  if (!cookie)
-    return render(problem{problem_code::forbidden, "The issuer's token cannot be used by a browser: " + std::string(too_long_for_a_cookie)},
-                  r);
+  if (!cookie) return render(not_allowed("The issuer's token cannot be used by a browser: " + std::string(too_long_for_a_cookie)), r);
   auto answer = redirect(path + attempt.then(), *cookie);
   answer.signed_in_or_out = identity::name_of(*who);
   return answer;
 }
 
 }  // namespace
+
+action answer_session(const site& s, const call_ptr& c) {
+  const auto& r = c->r;
+  if (const auto refused = check_csrf(r)) return render(*refused, r);
+  if (r.verb == method::post) return sign_in(s, r);
+  if (r.verb == method::remove) return sign_out(s, r);
+  const auto admitted = s.people.admit(r);
+  const auto* const who = std::get_if<person_ptr>(&admitted);
+  return describe_session(s, who != nullptr ? who->get() : nullptr);
+}
 
 action begin_at_issuer(const site& s, const call_ptr& c) {
   const auto& issuer = s.people.issuer();
@@ -64,10 +141,10 @@ action begin_at_issuer(const site& s, const call_ptr& c) {
   std::string_view to = asked == nullptr ? "/ui/" : std::string_view(*asked);
   const auto path = s.path_ahead(c->r);
   if (!path.empty() && to.starts_with(path + "/")) to.remove_prefix(path.size());  // as the browser shows it
-  if (!leads_to_a_page(to)) return render(problem{problem_code::bad_parameter, "to: a path below /ui/ is expected.", "to"}, c->r);
+  if (!leads_to_a_page(to)) return render(bad_parameter("to", "a path below /ui/ is expected."), c->r);
   const auto attempt = sign_in_attempt::begin(to, c->r.now.ms / 1000);
   auto kept = attempt_line(attempt.text(), path, sign_in_attempt::lasts_s);
-  if (!kept) return render(problem{problem_code::bad_parameter, "to: it is too long for a cookie.", "to"}, c->r);
+  if (!kept) return render(bad_parameter("to", "it is too long for a cookie."), c->r);
   return operation_plan{[issuer, attempt, back = s.base(c->r) + std::string(callback), kept = std::move(*kept)](const auto& done) {
     issuer->find_page(attempt, back, [done, kept](const std::variant<std::string, problem>& found) {
       done([found, kept](const request& r) {

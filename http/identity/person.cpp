@@ -1,4 +1,4 @@
-#include "http/identity/claims.hpp"
+#include "http/identity/person.hpp"
 
 #include <utility>
 

@@ -1,4 +1,6 @@
-// Pages: reading ?page=&size=&sort= and writing the links between them. Pure.
+// Rows as clients get them: HAL, plain arrays and CSV, page by page (?page=&size=&sort=). Text is written straight into a string. Pure.
+//
+// `base` is what base_url() gives: everything in it is safe inside a JSON text, and so are the declaration's names.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +10,11 @@
 #include <vector>
 
 #include "behaviors/core/front_door.hpp"
+#include "behaviors/core/json.hpp"
 #include "behaviors/core/result.hpp"
-#include "http/message/uri.hpp"
+#include "behaviors/core/stored.hpp"
+#include "http/message/message.hpp"
+#include "http/resources/routes.hpp"
 
 namespace crema::http {
 
@@ -47,5 +52,28 @@ std::string query_without_page(std::string_view query);
 void append_link(std::string& out, std::string_view name, std::string_view url);
 /// Percent-encodes what is valid in a target but would break a JSON text or a URI (a quote, a backslash, non-ASCII bytes).
 std::string safe_in_json(std::string_view query);
+
+/// `{fields…,"_links":{"self":…,"<singular>":…}}`
+void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_form times);
+/// `{"id":1,fields…}`: an element of a plain array.
+void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_form times);
+
+/// One page of a collection.
+std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
+                            time_form times);
+/// One page of what a finder found.
+std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
+                        const paging& p, const page& found, time_form times);
+/// Where a finder is, without query.
+std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder);
+/// GET /{collection}/search
+std::string search_body(const resource_entry& entry, std::string_view base);
+/// GET / and GET /profile; `path` is "" or "/profile".
+std::string links_body(const route_table& table, std::string_view base, std::string_view path);
+
+/// The first line of CSV (RFC 4180): `id,phoneNumber,productName`
+void append_csv_names(std::string& out, const record_type& type);
+/// A text that a spreadsheet would take for a formula gets an apostrophe before it.
+void append_csv_row(std::string& out, const record_type& type, const stored_row& row, time_form times);
 
 }  // namespace crema::http

@@ -1,22 +1,53 @@
-// Collections: reading rows, and commands with their answers.
+// Reading collections: pages, single rows and finders, and who may read which rows.
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
 #include "behaviors/core/stored.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/handlers/handlers.hpp"
-#include "http/handlers/permissions.hpp"
-#include "http/identity/claims.hpp"
-#include "http/message/negotiate.hpp"
-#include "http/resources/commands.hpp"
-#include "http/resources/csv.hpp"
-#include "http/resources/hal.hpp"
+#include "http/resources/rows.hpp"
 
 namespace crema::http {
 
 namespace {
 
-problem bad_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
+scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
+
+// The row, if it is there for the sender.
+std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
+  const auto within = read_scope(c, entry);
+  if (within.nothing()) return std::nullopt;
+  auto row = c.r.fetched ? *c.r.fetched : s.door.get(entry.ref, id);
+  if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data(), s.door.system().formats))
+    return std::nullopt;
+  return row;
+}
+
+// `by`: the finder that is asked; nullptr: all rows are.
+std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
+  const auto within = read_scope(c, entry);
+  if (within.all) return std::nullopt;
+  if (within.nothing()) return roles_do_not_allow();
+  const auto& row = *entry.declared->row;
+  const auto asks_for_own = [&](std::size_t at) {
+    const auto* const asked = c.target.parameter(row.fields[at].name);
+    const auto value = asked == nullptr ? result<scalar>(rejection::not_found({})) : from_text(row.fields[at], *asked);
+    std::string text;
+    const auto own = own_value(*c.who, row.fields[at], text);
+    return value && own && s.door.system().formats.same(row.fields[at], *value, *own);
+  };
+  if (by != nullptr && !by->up_to)
+    for (const auto at : within.own)
+      if (std::find(by->fields.begin(), by->fields.end(), at) != by->fields.end() && asks_for_own(at)) return std::nullopt;
+  const auto own = within.own.front();
+  const auto& finders = entry.declared->finders;
+  const bool can_search = std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && std::ranges::count(f.fields, own) > 0; });
+  const auto search =
+      can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
+  return not_allowed("You may read only what is yours: " + search + "ask for one by its number.");
+}
+
+problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
 // An empty page would say that there is none.
 problem not_among(const field_spec& field, const finder_declaration& finder) {
@@ -37,7 +68,7 @@ pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entr
     wanted.scan_limit = wanted.limit;
   }
   const auto& type = *entry.declared->row;
-  response head{200, content::csv, {}, {}, false};
+  response head{200, content::csv};
   head.header("Content-Disposition", "attachment; filename=\"" + entry.declared->collection + ".csv\"");
   return {std::move(head), [=, &type, times = asked_times(c.r.accept), read = std::move(read)](std::string& out) mutable -> result<bool> {
             const auto found = read(wanted);
@@ -53,27 +84,7 @@ pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entr
 response run_list(const site& s, const call& c, const resource_entry& entry, const paging& p) {
   const auto found = s.door.list(entry.ref, p.to_request());
   if (!found) return render(found.why(), c.r);
-  return {200, rows_media(c.r.accept), collection_body(entry, s.base(c.r), c.target.query, p, *found, asked_times(c.r.accept)), {}, false};
-}
-
-action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
-  if (const auto refused = refuse_reading(s, *c, entry, nullptr)) return render(*refused, c->r);
-  const auto paged = parse_paging(c->target, *entry.declared->row, s.settings.page_size_default, s.settings.page_size_max);
-  if (!paged) return render(bad_parameter(paged.why()), c->r);
-  if (prefers_csv(c->r.accept))
-    return rows_as_csv(s, *c, entry, *paged, [&s, &entry](const page_request& wanted) { return s.door.list(entry.ref, wanted); });
-  const bool sorted = !paged->sort.empty() && paged->sort.front().field;
-  if (!sorted && paged->offset() <= s.settings.deep_offset) return run_list(s, *c, entry, *paged);
-  return background_plan{[&s, c, &entry, p = *paged] { return run_list(s, *c, entry, p); }};
-}
-
-action read_item(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
-  const auto row = visible_row(s, c, entry, id);
-  if (!row) return render(no_such_resource(), c.r);
-  response answer{200, rows_media(c.r.accept), {}, {}, false};
-  if (entry.context != nullptr) answer.version = row->version;  // a view's row versions do not outlive a rebuild
-  append_resource(answer.body, entry, s.base(c.r), *row, asked_times(c.r.accept));
-  return answer;
+  return {200, rows_media(c.r.accept), collection_body(entry, s.base(c.r), c.target.query, p, *found, asked_times(c.r.accept))};
 }
 
 struct finder_call {
@@ -89,7 +100,7 @@ response finder_answer(const finder_call& f, const page& found) {
   const auto& query = f.c->target.query;
   const auto times = asked_times(f.c->r.accept);
   if (!f.finder.plain_array)
-    return {200, rows_media(f.c->r.accept), finder_body(f.entry, base_here, f.finder, query, f.paged, found, times), {}, false};
+    return {200, rows_media(f.c->r.accept), finder_body(f.entry, base_here, f.finder, query, f.paged, found, times)};
   std::string body = "[";
   for (const auto& row : found.rows) {
     if (body.size() > 1) body += ',';
@@ -133,7 +144,7 @@ action find_page(const finder_call& f) {
   for (const auto at : f.finder.fields) {
     const auto argument = from_text(type.fields[at], *f.c->target.parameter(type.fields[at].name));
     if (!f.finder.among.empty() && !(argument && f.finder.finds(*argument))) return render(not_among(type.fields[at], f.finder), f.c->r);
-    if (!argument) return render(bad_parameter(argument.why()), f.c->r);
+    if (!argument) return render(as_parameter(argument.why()), f.c->r);
     arguments.push_back(*argument);
   }
   if (prefers_csv(f.c->r.accept)) {
@@ -158,26 +169,50 @@ action find_page(const finder_call& f) {
 action read_finder(const site& s, const call_ptr& c, const resource_entry& entry, const finder_declaration& declared) {
   const auto size = declared.plain_array ? s.settings.plain_array_max : s.settings.page_size_max;
   const auto paged = parse_paging(c->target, *entry.declared->row, size, size);
-  if (!paged) return render(bad_parameter(paged.why()), c->r);
+  if (!paged) return render(as_parameter(paged.why()), c->r);
   for (const auto at : declared.fields) {
     const auto& name = entry.declared->row->fields[at].name;
-    if (c->target.parameter(name) == nullptr)
-      return render(problem{problem_code::bad_parameter, std::string(name) + ": this parameter is required.", std::string(name)}, c->r);
+    if (c->target.parameter(name) == nullptr) return render(bad_parameter(name, "this parameter is required."), c->r);
   }
   if (const auto refused = refuse_reading(s, *c, entry, &declared)) return render(*refused, c->r);
   return find_page({s, c, entry, declared, *paged});
+}
+
+}  // namespace
+
+bool may_read_all(const call& c, const resource_entry& entry) { return read_scope(c, entry).all; }
+
+bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
+  return may_read_all(c, entry) || visible_row(s, c, entry, id);
+}
+
+action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
+  if (const auto refused = refuse_reading(s, *c, entry, nullptr)) return render(*refused, c->r);
+  const auto paged = parse_paging(c->target, *entry.declared->row, s.settings.page_size_default, s.settings.page_size_max);
+  if (!paged) return render(as_parameter(paged.why()), c->r);
+  if (prefers_csv(c->r.accept))
+    return rows_as_csv(s, *c, entry, *paged, [&s, &entry](const page_request& wanted) { return s.door.list(entry.ref, wanted); });
+  const bool sorted = !paged->sort.empty() && paged->sort.front().field;
+  if (!sorted && paged->offset() <= s.settings.deep_offset) return run_list(s, *c, entry, *paged);
+  return background_plan{[&s, c, &entry, p = *paged] { return run_list(s, *c, entry, p); }};
+}
+
+action read_item(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
+  const auto row = visible_row(s, c, entry, id);
+  if (!row) return render(no_such_resource(), c.r);
+  response answer{200, rows_media(c.r.accept)};
+  if (entry.context != nullptr) answer.version = row->version;  // a view's row versions do not outlive a rebuild
+  append_resource(answer.body, entry, s.base(c.r), *row, asked_times(c.r.accept));
+  return answer;
 }
 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   const auto in = [&](route_id route, const auto& answer) {
     auto refused = refuse_method(r, read_only);
-    action todo = refused ? action(std::move(*refused)) : action(answer());
-    todo.route = route;
-    return todo;
+    return on_route(route, refused ? action(std::move(*refused)) : action(answer()));
   };
-  if (c->size() == 2)
-    return in(entry.search_route, [&] { return response{200, rows_media(r.accept), search_body(entry, s.base(r)), {}, false}; });
+  if (c->size() == 2) return in(entry.search_route, [&] { return response{200, rows_media(r.accept), search_body(entry, s.base(r))}; });
   const auto& finders = entry.declared->finders;
   const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == (*c)[2]; });
   if (c->size() == 3 && at != finders.end())
@@ -185,84 +220,7 @@ action read_search(const site& s, const call_ptr& c, const resource_entry& entry
   std::vector<std::string_view> names;
   names.reserve(finders.size());
   for (const auto& f : finders) names.emplace_back(f.name);
-  const auto suggestion = nearest((*c)[2], names);
-  return not_found(r, "There is no such finder." + (suggestion.empty() ? "" : " Did you mean '" + std::string(suggestion) + "'?"));
-}
-
-// Who repeats a request under its key gets his answer again, though the resource may have left its collection by that very request, or is
-// no longer one that he may change.
-action command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id) {
-  std::optional<problem> refused;
-  if (id && !may_read(s, c, entry, *id)) refused = no_such_resource();
-  if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
-  auto made = to_command(s.settings, s.door, entry, c.r, id);
-  if (const auto* p = std::get_if<problem>(&made)) return render(refused ? *refused : *p, c.r);
-  auto& command = std::get<command_request>(made);
-  if (!refused) refused = refuse_command(s, c, entry, command);
-  if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
-  if (refused) command.expected_version = nobodys_version;
-  if (c.who && command.idempotency) keep_key_for(identity::lasting_name_of(*c.who), *command.idempotency);
-  return ask_plan{std::move(command), &entry, std::move(refused)};
-}
-
-action answer_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
-  if (c->r.verb == method::post) return command(s, *c, entry, std::nullopt);
-  if (auto refused = refuse_method(c->r, entry.collection_allow)) return std::move(*refused);
-  return read_collection(s, c, entry);
-}
-
-action answer_item(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
-  if (auto refused = refuse_method(c->r, entry.item_allow)) return std::move(*refused);
-  return is_reading(c->r.verb) ? read_item(s, *c, entry, id) : command(s, *c, entry, id);
-}
-
-problem why_refused(const site& s, const request& r, const ask_plan& plan, const rejection& why) {
-  const bool by_condition = why.kind == rejection_kind::stale || why.kind == rejection_kind::not_found;
-  if (plan.refused && by_condition) return *plan.refused;
-  auto p = to_problem(why);
-  if (why.kind != rejection_kind::stale || !plan.command.id) return p;
-  const auto present = s.door.get(plan.entry->ref, *plan.command.id);
-  if (auto detail = present ? why_unmet(r, present->version) : std::string(); !detail.empty()) p.detail = std::move(detail);
-  return p;
-}
-
-}  // namespace
-
-action answer_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
-  const auto in = [](route_id route, action todo) {
-    todo.route = route;
-    return todo;
-  };
-  if (c->size() == 1) return in(entry.collection_route, answer_collection(s, c, entry));
-  if ((*c)[1] == "search") return read_search(s, c, entry);
-  const auto id = parse_id((*c)[1]);
-  if (id && c->size() == 2) return in(entry.item_route, answer_item(s, c, entry, *id));
-  if (id && c->size() == 3 && (*c)[2] == "events" && entry.context != nullptr)
-    return in(entry.events_route, answer_history_of(s, c, entry, *id));
-  if (id && c->size() == 3 && (*c)[2] == "trace") return in(entry.trace_route, answer_causal_tree(s, c, entry, *id));
-  return render(no_such_resource(), c->r);
-}
-
-response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer) {
-  response result{200, rows_media(r.accept), {}, {}, false};
-  if (answer.refused) {
-    result = render(why_refused(s, r, plan, *answer.refused), r);
-  } else if (r.verb == method::remove || !answer.resource.row) {
-    result = {204, {}, {}, {}, false};
-  } else {
-    const auto url_base = s.base(r);
-    result.version = answer.resource.version;
-    if (r.verb == method::post) {
-      result.status = 201;
-      text_appender line(result.headers);
-      line.append("Location: ").append(url_base).append("/").append(plan.entry->declared->collection).append("/");
-      line.append_number(answer.resource.id).append("\r\n").flush();
-    }
-    result.body.reserve(500);
-    append_resource(result.body, *plan.entry, url_base, answer.resource, asked_times(r.accept));
-  }
-  if (answer.replayed) result.header("Idempotency-Replayed", "true");
-  return result;
+  return not_found(r, "There is no such finder." + did_you_mean((*c)[2], names));
 }
 
 }  // namespace crema::http

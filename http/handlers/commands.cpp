@@ -1,0 +1,303 @@
+// A request that changes something, there and back: which command it is, whether its sender may give it, under which conditions, and what
+// its outcome is answered with. Rows are read only for a condition, a permission, or to say why a condition was not met.
+#include <xxhash.h>
+
+#include <algorithm>
+#include <limits>
+#include <nlohmann/json.hpp>
+
+#include "behaviors/core/text.hpp"
+#include "http/handlers/handlers.hpp"
+#include "http/resources/rows.hpp"
+
+namespace crema::http {
+
+namespace {
+
+using nlohmann::json;
+
+// No aggregate has it: a command that expects it is refused as stale. Where a key came along, that is left to the aggregate, so that a
+// client that repeats a request that was carried out gets its answer again, though the version is another by now.
+constexpr auto nobodys_version = std::numeric_limits<std::uint64_t>::max();
+
+// What would have been taken is told in the way that RFC 9110 (15.5.16) and RFC 5789 (2.2) have for it.
+std::optional<problem> refuse_media(const request& r) {
+  problem p{problem_code::unsupported_media_type, {}};
+  if (!r.content_encoding.empty() && !equal_ignoring_case(r.content_encoding, "identity")) {
+    p.detail = "Content-Encoding: a compressed body is not accepted.";
+    p.headers = "Accept-Encoding: identity\r\n";
+    return p;
+  }
+  if (is_json(r.content_type)) return std::nullopt;
+  p.detail = "Content-Type: application/json in UTF-8 is expected.";
+  if (is_json_patch(r.content_type))
+    p.detail = "A JSON Patch is not carried out; send the fields that change, as application/merge-patch+json.";
+  p.headers = r.verb == method::patch ? accept_patch : "Accept: application/json, application/hal+json\r\n";
+  return p;
+}
+
+problem unknown_status(const resource_entry& entry, const std::string& status) {
+  std::vector<std::string_view> allowed;
+  for (const auto& v : entry.declared->verbs)
+    if (v.on == verb::patch && !v.status.empty()) allowed.push_back(v.status);
+  std::string listed;
+  for (const auto name : allowed) listed.append(listed.empty() ? "'" : ", '").append(name).append("'");
+  return invalid_field("status", "'" + status + "' cannot be asked for; allowed: " + listed + "." + did_you_mean(status, allowed));
+}
+
+// Which command a PATCH body stands for.
+std::variant<const verb_declaration*, problem> choose_patch(const resource_entry& entry, const json& body) {
+  const auto* plain = entry.find(verb::patch);
+  const bool has_transitions =
+      std::ranges::any_of(entry.declared->verbs, [](const auto& v) { return v.on == verb::patch && !v.status.empty(); });
+  const auto status = body.find("status");
+  if (status != body.end() && !status->is_null() && has_transitions) {
+    if (!status->is_string()) return problem{problem_code::malformed_body, "status: a text is expected.", "status"};
+    const auto& wanted = status->get_ref<const std::string&>();
+    if (const auto* found = wanted.empty() ? nullptr : entry.find(verb::patch, wanted)) return found;
+    if (plain == nullptr) return unknown_status(entry, wanted);
+  }
+  if (plain != nullptr) return plain;
+  return invalid_field("status", "this resource changes by its status, and the body has none.");
+}
+
+verb verb_of(method m) noexcept {
+  switch (m) {
+    case method::put: return verb::replace;
+    case method::patch: return verb::patch;
+    case method::remove: return verb::remove;
+    default: return verb::create;
+  }
+}
+
+// What the command asks for, however its body was spelled: not the order of its members, nor how a number is written, nor whether a
+// default was sent. Of a text that is not kept as it was sent, the text that was sent, too.
+std::string what_is_asked(const command_request& command, const json& body) {
+  std::string asked;
+  wire::put_varint(asked, command.context);
+  wire::put_varint(asked, command.id.value_or(0));
+  encode_value(command.command, asked);
+  for (const auto& f : command.command.type().fields) {
+    if (f.keep == nullptr) continue;
+    auto names = f.aliases;
+    names.push_back(f.name);
+    for (const auto name : names)
+      if (const auto at = body.find(name); at != body.end())
+        wire::put_bytes(asked, at->is_string() ? at->get_ref<const std::string&>() : dump_json(*at));
+  }
+  return asked;
+}
+
+bool is_usable_key(std::string_view key) {
+  return !key.empty() && key.size() <= 255 && std::all_of(key.begin(), key.end(), [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+decltype(idempotency_key::key) digest_of(std::string_view text, std::uint64_t seed) {
+  decltype(idempotency_key::key) digest;
+  XXH128_canonical_t canonical;
+  XXH128_canonicalFromHash(&canonical, XXH3_128bits_withSeed(text.data(), text.size(), seed));
+  std::copy(std::begin(canonical.digest), std::end(canonical.digest), digest.begin());
+  return digest;
+}
+
+std::optional<problem> take_idempotency_key(const request& r, const json& body, command_request& command) {
+  if (!r.has_idempotency_key) return std::nullopt;
+  if (r.idempotency_key_repeats) return bad_parameter("Idempotency-Key", "one header is expected, and there are several.");
+  if (!is_usable_key(r.idempotency_key)) return bad_parameter("Idempotency-Key", "1 to 255 printable ASCII characters are expected.");
+  const auto asked = what_is_asked(command, body);
+  command.idempotency = idempotency_key{.key = digest_of(r.idempotency_key, 0), .fingerprint = XXH3_64bits(asked.data(), asked.size())};
+  return std::nullopt;
+}
+
+// If-Match → the one version that the command may meet. A resource that is not there is 404 without this condition as well.
+std::optional<problem> take_if_match(const front_door& door, const resource_entry& entry, const request& r, command_request& command) {
+  const auto tags = parse_tags(r.if_match);
+  if (!tags) return unreadable_tags("If-Match");
+  if (tags->any) return std::nullopt;
+  const auto versions = versions_in(*tags, false);
+  if (versions.size() == 1) {
+    command.expected_version = versions.front();
+    return std::nullopt;
+  }
+  const auto present = door.get(entry.ref, *command.id);
+  const bool is_one = present && std::ranges::count(versions, present->version) > 0;
+  command.expected_version = is_one ? present->version : nobodys_version;
+  return std::nullopt;
+}
+
+// If-None-Match → the command may meet no version at all (*), or none of these.
+std::optional<problem> take_if_none_match(const front_door& door, const resource_entry& entry, const request& r, command_request& command) {
+  const auto tags = parse_tags(r.if_none_match);
+  if (!tags) return unreadable_tags("If-None-Match");
+  const auto present = door.get(entry.ref, *command.id);
+  if (!present) return std::nullopt;
+  if (tags->any) return problem{problem_code::stale, "The resource is there, and If-None-Match says that it must not be."};
+  const auto versions = versions_in(*tags, true);
+  if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
+  if (!command.expected_version) command.expected_version = present->version;
+  return std::nullopt;
+}
+
+// The id is in the path. A body that was read as an element of a plain array carries it, and entities of JPA do as well.
+std::optional<problem> check_id(const record_type& command, const resource_entry& entry, const json& body,
+                                std::optional<std::uint64_t> id) {
+  const auto sent = body.find("id");
+  if (sent == body.end() || sent->is_null() || command.find("id") != nullptr || entry.declared->row->find("id") != nullptr)
+    return std::nullopt;
+  if (!id) return invalid_field("id", "a new resource gets its id here; leave it out, or send null.");
+  const bool same = sent->is_string() ? parse_id(sent->get_ref<const std::string&>()) == id
+                                      : sent->is_number_integer() && *sent > 0 && sent->get<std::uint64_t>() == *id;
+  if (same) return std::nullopt;
+  return invalid_field("id", "the path says " + std::to_string(*id) + ", and an id never changes.");
+}
+
+std::optional<problem> take_body(const site& s, const resource_entry& entry, const request& r, command_request& command) {
+  auto parsed = parse_body(r, s.settings.json_depth_max);
+  if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
+  const auto& body = std::get<json>(parsed);
+  const auto* chosen = entry.find(verb_of(r.verb));
+  std::vector<std::string_view> ignored{"_links", "_embedded"};  // what was read can be written back
+  if (r.verb == method::patch) {
+    auto choice = choose_patch(entry, body);
+    if (auto* p = std::get_if<problem>(&choice)) return std::move(*p);
+    chosen = std::get<const verb_declaration*>(choice);
+    if (!chosen->status.empty()) ignored.emplace_back("status");
+  }
+  const auto& row = *entry.declared->row;
+  if (auto p = check_id(*chosen->command, entry, body, command.id)) return p;
+  if (chosen->command->find("id") == nullptr && row.find("id") == nullptr) ignored.emplace_back("id");
+  auto made = read_record(*chosen->command, row, body, ignored);
+  if (!made) return to_problem(made.why());
+  command.command = std::move(made->first);
+  command.read_only = std::move(made->second);
+  if (const auto& read_only_fields = command.read_only.fields; !command.id && !read_only_fields.empty())
+    return invalid_field(row.fields[read_only_fields.front()].name,
+                         "this field is read-only, and a new resource gets it here; leave it out, or send null.");
+  if (auto p = take_idempotency_key(r, body, command)) return p;
+  // Behind the key, whose fingerprint must not change with a setting or a version.
+  auto canonical = s.door.system().formats.canonical(std::move(command.command));
+  if (!canonical) return to_problem(canonical.why());
+  command.command = std::move(*canonical);
+  return std::nullopt;
+}
+
+// Fills in the command, whose id is set.
+std::optional<problem> take_request(const site& s, const resource_entry& entry, const request& r, command_request& command) {
+  const auto wanted = verb_of(r.verb);
+  if (entry.context == nullptr || !entry.takes(wanted))
+    return method_not_allowed(r, command.id ? entry.item_allow : entry.collection_allow);
+  if (s.settings.require_idempotency_key && !r.has_idempotency_key) return problem{problem_code::idempotency_key_missing, {}};
+  command.context = entry.ref.index;
+  command.trace = r.trace;
+  command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
+  if (wanted == verb::remove) {
+    const auto& type = *entry.find(verb::remove)->command;
+    command.command = value(type, type.make());
+  }
+  if (auto p = wanted == verb::remove ? take_idempotency_key(r, json::object(), command) : take_body(s, entry, r, command)) return p;
+  if (!command.id) return std::nullopt;
+  if (!r.if_match.empty())
+    if (auto p = take_if_match(s.door, entry, r, command)) return p;
+  return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s.door, entry, r, command);
+}
+
+// A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
+std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command) {
+  if (!c.who) return std::nullopt;
+  const auto& row = *entry.declared->row;
+  const auto& formats = s.door.system().formats;
+  for (const auto& v : entry.declared->verbs) {
+    if (v.command != &command.command.type() || (v.on == verb::create) != !command.id) continue;
+    const auto within = scope_of(*c.who, *entry.declared, name_of(v));
+    if (within.all) return std::nullopt;
+    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data(), formats)) return std::nullopt;
+    const auto present = command.id ? s.door.get(entry.ref, *command.id) : std::nullopt;
+    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data(), formats)) return std::nullopt;
+  }
+  return roles_do_not_allow();
+}
+
+// Makes the key this person's own: another one may use the same key for another request.
+void keep_key_for(std::string_view person, idempotency_key& key) {
+  key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(person.data(), person.size()));
+}
+
+// Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
+std::string why_unmet(const request& r, std::uint64_t present) {
+  const auto names_present = [&](const std::optional<tag_list>& sent, bool weak) {
+    return sent && std::ranges::count(versions_in(*sent, weak), present) > 0;
+  };
+  const auto version = "\"" + std::to_string(present) + "\"";
+  const auto match = parse_tags(r.if_match);
+  if (match && !match->any && !names_present(match, false)) {
+    if (names_present(match, true))
+      return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak one never matches. A proxy that compresses "
+             "answers makes it weak. Send the version alone: " +
+             version + ".";
+    if (versions_in(*match, true).empty())
+      return "If-Match: no ETag in it is one of this resource, whose version is " + version + ". Read the resource, and send its ETag.";
+    return {};
+  }
+  return names_present(parse_tags(r.if_none_match), true) ? "If-None-Match excludes the present version, " + version + "." : "";
+}
+
+problem why_refused(const site& s, const request& r, const ask_plan& plan, const rejection& why) {
+  const bool by_condition = why.kind == rejection_kind::stale || why.kind == rejection_kind::not_found;
+  if (plan.refused && by_condition) return *plan.refused;
+  auto p = to_problem(why);
+  if (why.kind != rejection_kind::stale || !plan.command.id) return p;
+  const auto present = s.door.get(plan.entry->ref, *plan.command.id);
+  if (auto detail = present ? why_unmet(r, present->version) : std::string(); !detail.empty()) p.detail = std::move(detail);
+  return p;
+}
+
+}  // namespace
+
+std::variant<json, problem> parse_body(const request& r, std::size_t depth_max) {
+  if (r.body.empty()) return problem{problem_code::malformed_body, "The body is empty; a JSON object is expected."};
+  if (auto p = refuse_media(r)) return std::move(*p);
+  auto body = parse_json(r.body, depth_max);
+  if (!body) return to_problem(body.why());
+  if (!body->is_object()) return problem{problem_code::malformed_body, "The body is JSON, but not an object."};
+  return std::move(*body);
+}
+
+// A client that repeats a request under its key gets its answer again, though the resource may have left its collection by that very
+// request, or is no longer one that it may change.
+action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id) {
+  std::optional<problem> refused;
+  if (id && !may_read(s, c, entry, *id)) refused = no_such_resource();
+  if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
+  command_request command;
+  command.id = id;
+  if (const auto p = take_request(s, entry, c.r, command)) return render(refused ? *refused : *p, c.r);
+  if (!refused) refused = refuse_command(s, c, entry, command);
+  if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
+  if (refused) command.expected_version = nobodys_version;
+  if (c.who && command.idempotency) keep_key_for(identity::lasting_name_of(*c.who), *command.idempotency);
+  return ask_plan{std::move(command), &entry, std::move(refused)};
+}
+
+response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer) {
+  response result{200, rows_media(r.accept)};
+  if (answer.refused) {
+    result = render(why_refused(s, r, plan, *answer.refused), r);
+  } else if (r.verb == method::remove || !answer.resource.row) {
+    result = {204};
+  } else {
+    const auto url_base = s.base(r);
+    result.version = answer.resource.version;
+    if (r.verb == method::post) {
+      result.status = 201;
+      text_appender line(result.headers);
+      line.append("Location: ").append(url_base).append("/").append(plan.entry->declared->collection).append("/");
+      line.append_number(answer.resource.id).append("\r\n").flush();
+    }
+    result.body.reserve(500);
+    append_resource(result.body, *plan.entry, url_base, answer.resource, asked_times(r.accept));
+  }
+  if (answer.replayed) result.header("Idempotency-Replayed", "true");
+  return result;
+}
+
+}  // namespace crema::http
