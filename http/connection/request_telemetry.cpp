@@ -10,15 +10,6 @@ namespace {
 
 constexpr std::size_t audited_target_max = 512;
 
-// Every status that this server answers; the last place is for any other.
-constexpr std::array<unsigned, 23> statuses{200, 201, 204, 302, 304, 400, 401, 404, 405, 408, 409, 412,
-                                            413, 414, 415, 417, 422, 429, 431, 500, 503, 504, 0};
-
-std::size_t index_of(unsigned status) noexcept {
-  const auto at = std::find(statuses.begin(), statuses.end() - 1, status);
-  return static_cast<std::size_t>(at - statuses.begin());
-}
-
 // splitmix64, advancing `state`.
 std::uint64_t next_random(std::uint64_t& state) noexcept {
   std::uint64_t z = (state += 0x9e3779b97f4a7c15);
@@ -143,11 +134,11 @@ void request_telemetry::record_answer(const answered_request& a, std::uint64_t b
 void request_telemetry::count(route_id route, method m, unsigned status, double seconds) {
   auto& r = routes_[route];
   std::call_once(r.once, [&] {
-    r.cells = std::make_unique<cell[]>(method_count * statuses.size());
+    r.cells = std::make_unique<cell[]>(method_count * std::size(statuses));
     r.seconds = metrics_.make_histogram("crema_http_request_seconds", "From a request's last byte to the last byte of its answer",
                                         telemetry::latency_bounds(), {{"route", systems_.templates()[route]}});
   });
-  auto& c = r.cells[static_cast<std::size_t>(m) * statuses.size() + index_of(status)];
+  auto& c = r.cells[static_cast<std::size_t>(m) * std::size(statuses) + index_of_status(status)];
   std::call_once(c.once, [&] {
     c.counter = metrics_.make_counter(
         "crema_http_requests_total", "Answered requests",

@@ -118,8 +118,40 @@ inline response redirect(std::string_view to, std::string headers = {}) {
 /// GET and HEAD.
 constexpr bool is_reading(method m) noexcept { return m == method::get || m == method::head; }
 
-/// "Created" for 201.
-std::string_view reason_phrase(unsigned status) noexcept;
+/// Every status that this server answers; the last row is for any other.
+inline constexpr std::pair<unsigned, std::string_view> statuses[] = {{200, "OK"},
+                                                                     {201, "Created"},
+                                                                     {204, "No Content"},
+                                                                     {302, "Found"},
+                                                                     {304, "Not Modified"},
+                                                                     {308, "Permanent Redirect"},
+                                                                     {400, "Bad Request"},
+                                                                     {401, "Unauthorized"},
+                                                                     {403, "Forbidden"},
+                                                                     {404, "Not Found"},
+                                                                     {405, "Method Not Allowed"},
+                                                                     {408, "Request Timeout"},
+                                                                     {409, "Conflict"},
+                                                                     {410, "Gone"},
+                                                                     {412, "Precondition Failed"},
+                                                                     {413, "Payload Too Large"},
+                                                                     {414, "URI Too Long"},
+                                                                     {415, "Unsupported Media Type"},
+                                                                     {417, "Expectation Failed"},
+                                                                     {422, "Unprocessable Entity"},
+                                                                     {429, "Too Many Requests"},
+                                                                     {431, "Request Header Fields Too Large"},
+                                                                     {500, "Internal Server Error"},
+                                                                     {501, "Not Implemented"},
+                                                                     {503, "Service Unavailable"},
+                                                                     {504, "Gateway Timeout"},
+                                                                     {0, "Unknown"}};
+constexpr std::size_t index_of_status(unsigned status) noexcept {
+  std::size_t at = 0;
+  while (statuses[at].first != status && statuses[at].first != 0) ++at;
+  return at;
+}
+constexpr std::string_view reason_phrase(unsigned status) noexcept { return statuses[index_of_status(status)].second; }
 
 /// ASCII case-insensitive equality, as header fields need it.
 bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept;

@@ -1,11 +1,11 @@
 // Several systems below their prefixes, and what stands above them.
-#include "http/handlers/router.hpp"
-
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "fake_front_door.hpp"
+#include "http/connection/request_telemetry.hpp"
+#include "http/handlers/router.hpp"
+#include "tests/http/fake_front_door.hpp"
 
 namespace crema::http::mounts_test {
 
@@ -123,6 +123,16 @@ TEST_CASE("mounts: what cannot be served is refused at the start") {
   CHECK_THROWS_AS(router(settings, {{"", &a}, {"/b", &b}}), std::invalid_argument);
   for (const auto* prefix : {"b", "/", "/a/b", "/a?b", "/a%20"})
     CHECK_THROWS_AS(router(settings, {{"/a", &a}, {prefix, &b}}), std::invalid_argument);
+}
+
+TEST_CASE("request_telemetry: given a route that has answered 403, when it answers 410, then each status has its own counter") {
+  const house h;
+  telemetry::metrics metrics;
+  const address_list trusted({});
+  request_telemetry recorder(h.settings, h.systems, trusted, nullptr, metrics);
+  const auto r = house::get("/cafe/events");
+  for (const unsigned status : {403U, 410U}) recorder.record_answer({r, nullptr, h.route(r.target), {}, status}, 0, {});
+  CHECK_THAT(metrics.text(), Catch::Contains("status=\"403\"") && Catch::Contains("status=\"410\""));
 }
 
 }  // namespace crema::http::mounts_test
