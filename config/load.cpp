@@ -1,4 +1,4 @@
-// Where the values of settings come from: the file, the environment and flags. Declared in registry.hpp.
+// Where the values of settings come from: the file, the environment and flags. Its header is registry.hpp.
 #include <unistd.h>
 
 #include <algorithm>

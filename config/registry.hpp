@@ -31,7 +31,7 @@ using setting = std::variant<bool, std::int64_t, double, std::string, std::vecto
 
 struct declaration {
   using predicate = std::function<bool(std::string_view)>;
-  /// A variable by which other programs name the same. `more` stands behind its value.
+  /// An environment variable by which other programs name the same. `more` stands behind its value.
   struct standard_variable {
     std::string name, more;
   };
@@ -88,7 +88,7 @@ class registry {
   std::vector<check> checks_;
 };
 
-/// All but those of a system. Declared in settings.cpp, as those are.
+/// All settings but those of a system. This and add_system are defined in settings.cpp.
 registry runtime_settings();
 /// The settings of each context of the system (bulkhead, slowness), and those that the system declares for itself. `scope` stands
 /// before the names of contexts: "hotel." where several systems share a registry.
@@ -101,7 +101,7 @@ std::string environment_name(std::string_view setting_name);
 std::string bounds_text(const declaration& d);
 /// A value as `--set` would take it.
 std::string value_text(const setting& v);
-/// `v` is of the declared type.
+/// Whether the declaration allows `v`, which must be of the declared type.
 bool in_bounds(const declaration& d, const setting& v);
 
 /// what() is one line for the operator.

@@ -459,8 +459,8 @@ std::optional<std::string> contradiction_in(const values& v) {
   const bool authenticates = has_keys || has("security.machinesFile");
   for (const std::string setting : {"http.listen", "kafka.listen"}) {
     const auto& listen = v.get_text(setting);
-    if (listen.empty() || is_loopback(listen) || v.get_bool("security.insecure") || (authenticates && has("http.certificateFile")))
-      continue;
+    if (listen.empty() || is_loopback(listen) || v.get_bool("security.insecure")) continue;
+    if (authenticates && has("http.certificateFile")) continue;
     return setting + " is " + listen + ", which others reach, and " + (authenticates ? "http.certificateFile" : "security.keysFile") +
            " is not set: give both (docs/access.md), or say security.insecure=true where something in front takes care of that";
   }
@@ -477,9 +477,11 @@ std::optional<std::string> contradiction_in(const values& v) {
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1)
     return "cluster.replicas is set, but the data are in one shard, so further nodes would have nothing to do: set cluster.shards, too";
   // A CA file means that TLS is wanted: it must not stay unseen that all goes out in the clear.
-  for (const auto& [ca_file, url] : {std::pair("notify.webhookCaFile", "notify.webhookUrl"), {"trace.otlp.caFile", "trace.otlp.url"}})
+  const std::pair<std::string, std::string> ca_files[] = {{"notify.webhookCaFile", "notify.webhookUrl"},
+                                                          {"trace.otlp.caFile", "trace.otlp.url"}};
+  for (const auto& [ca_file, url] : ca_files)
     if (has(ca_file) && !v.get_text(url).starts_with("https://"))
-      return std::string(ca_file) + " is set, but " + url + " is not an https:// URL; change that, or leave the file out";
+      return ca_file + " is set, but " + url + " is not an https:// URL; change that, or leave the file out";
   if (v.get_bool("faults.enabled") && !has("http.managementToken"))
     return "faults.enabled is true, but http.managementToken is not set: give a token, so that not everybody can break this node";
   return std::nullopt;
@@ -509,7 +511,7 @@ void bind_system(const binder& bind, const system_declaration& system, const std
   std::map<std::string, const actors::bulkhead_settings*> bulkheads;
   for (const auto& c : system.contexts) {
     auto& own = s.contexts[c.name];
-    if (c.state != nullptr) {  // else it only carries views: nobody asks it
+    if (c.state != nullptr) {  // else it only carries views: it gets no calls
       const auto [shared, is_first] = bulkheads.emplace(c.bulkhead, &own.bulkhead);
       if (is_first)
         bind_bulkhead(bind, scope + c.bulkhead, own.bulkhead);

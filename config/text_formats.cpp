@@ -1,11 +1,11 @@
 #include "config/text_formats.hpp"
 
 #include <arpa/inet.h>
-
 #include <cctz/time_zone.h>
 #include <phonenumbers/phonenumberutil.h>
 #include <unicode/ucurr.h>
 #include <unicode/uloc.h>
+
 #include <algorithm>
 #include <cctype>
 #include <charconv>
@@ -175,12 +175,14 @@ bool is_origin(std::string_view s) {
 
 bool is_http_url(std::string_view s) { return s.empty() || s.starts_with("http://") || s.starts_with("https://"); }
 bool is_assignment(std::string_view s) { return s.find('=') != std::string_view::npos && s.front() != '='; }
+
 bool is_rate_of_role(std::string_view s) {
   const auto equals = s.find('=');
   if (equals == 0 || equals == std::string_view::npos) return false;
   const auto rate = s.substr(equals + 1);
   return !rate.starts_with('0') && is_number_up_to(rate, 1000000);
 }
+
 bool is_plain_name(std::string_view s) {
   constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-";
   return s.size() <= 63 && s.find_first_not_of(allowed) == std::string_view::npos;

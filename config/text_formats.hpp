@@ -26,6 +26,7 @@ bool is_time_zone(std::string_view name);
 /// both times. Throws config_error where there is no such time zone.
 std::function<timestamp(timestamp)> local_time_in(const std::string& zone);
 
+// The forms of settings. Pure.
 bool is_host_and_port(std::string_view s);         ///< "0.0.0.0:8080", "localhost:0", "[::1]:8080"
 bool is_postgresql_url(std::string_view s);        ///< also where it is empty
 bool has_password(std::string_view url);           ///< in "postgresql://user:password@host/database", or behind it

@@ -262,7 +262,9 @@ class shard_reader {
       step.state = step_state::unknown;
     } else if (!removal->messages.empty()) {
       step.state = step_state::recorded;
-      step.steps.emplace_back(follow(removal->messages.front(), removal->at)).cause = step_cause::replay;
+      auto again = follow(removal->messages.front(), removal->at);
+      again.cause = step_cause::replay;
+      step.steps.push_back(std::move(again));
     } else if (removal->version > 0 || removal->dead_lettered) {  // a request that was sent again: the record is its own
       step.state = step_state::recorded;
       auto& again = step.steps.emplace_back();

@@ -49,6 +49,7 @@ class block_builder {
   std::uint64_t first_ = 0, last_ = 0;
 };
 
+/// The records of one block, in log order.
 class block_reader {
  public:
   /// Holds on to `value` where that is not compressed. Throws storage_error (corrupt).
@@ -98,7 +99,7 @@ struct chain_end {
 };
 chain_end read_chain_end(const snapshot& s);
 
-/// Of one thread at a time.
+/// Appends records, and writes the rows, messages, timers and counters that follow from them. Of one thread at a time.
 class journal_writer {
  public:
   /// Reads where the log ends. Throws storage_error (corrupt) where the tail does not match its checksum.

@@ -36,11 +36,20 @@ void read_address(wire::reader& in, Address& a) {
   a.key = in.bytes();
 }
 
+template <class Address>
+void read_address_or(wire::reader& in, bool is_written, Address& a, const Address& otherwise) {
+  if (is_written)
+    read_address(in, a);
+  else
+    a = otherwise;
+}
+
 void put_message_id(wire::writer& out, const message_id& id) {
   out.varint(id.sequence);
   out.varint(id.index);
 }
 
+// Braces, unlike the arguments of a call, are evaluated from left to right.
 message_id read_message_id(wire::reader& in) { return {.sequence = in.varint(), .index = static_cast<std::uint32_t>(in.varint())}; }
 
 void put_ref(wire::writer& out, const outbox_ref& r) {
@@ -149,8 +158,8 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
 
 // What put_differences wrote, the rest from the bearer.
 void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by) {
-  (flags & other_subject) != 0 ? read_address(in, subject) : void(subject = by.subject);
-  (flags & other_correlation) != 0 ? read_address(in, correlation) : void(correlation = by.correlation);
+  read_address_or(in, (flags & other_subject) != 0, subject, by.subject);
+  read_address_or(in, (flags & other_correlation) != 0, correlation, by.correlation);
   trace = by.trace;
   read_trace(in, flags, trace);
 }
@@ -220,7 +229,7 @@ void read_before_parts(Head& r, wire::reader& in) {
   const auto flags = read_flags(in, conversation_flags | is_compensating);
   r.at.ms = static_cast<std::int64_t>(in.varint());
   read_address(in, r.subject);
-  (flags & other_correlation) != 0 ? read_address(in, r.correlation) : void(r.correlation = r.subject);
+  read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject);
   read_trace(in, flags, r.trace);
   r.compensating = (flags & is_compensating) != 0;
   r.previous = in.varint();
@@ -317,6 +326,7 @@ std::string encode_body(const journal_record& r) {
   out.varint(r.previous);
   out.varint(r.version);
   out.varint(r.causation);
+  // Writes the tag of a part; its content follows.
   const auto tagged = [&](part p) -> wire::writer& {
     out.byte(static_cast<char>(p));
     return out;

@@ -90,10 +90,10 @@ struct hold {
   std::vector<stored_message> messages;
 };
 
-/// How a message that died had come. FROZEN: numbers are on disk.
+/// How a dead letter had come. FROZEN: numbers are on disk.
 enum class letter_kind : std::uint8_t {
   message = 0,  ///< durable: may be sent again
-  request = 1,  ///< of a caller, who may have asked again: may be sent again under its key
+  request = 1,  ///< of a caller, which may have asked again: may be sent again under its key
   ask = 2,      ///< of another aggregate's chain, which has failed since: given up
 };
 
@@ -145,7 +145,7 @@ struct journal_record {
   trace_context trace;
   bool compensating = false;
 
-  /// It is nobody's step: the sequences before it may have been left out, as other shards had come further.
+  /// It is no aggregate's step: the sequences before it may have been left out, as other shards had come further.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
   /// Sequence numbers the record takes up.
   std::uint64_t width() const noexcept { return events.empty() ? 1 : events.size(); }

@@ -66,7 +66,7 @@ inline constexpr std::uint64_t progress_every = 100000;  ///< records between tw
 /// One line on standard error each time.
 void progress_to_stderr(const std::string& what, std::uint64_t done);
 
-/// Also of one that a damaged record names, and the system does not have.
+/// "order"; "context 7" where a damaged record names one that the system does not have.
 std::string context_name(const system_declaration& system, std::uint16_t context);
 
 struct verify_report {

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
+#include <vector>
 
+#include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
@@ -23,8 +26,8 @@ bool says_nothing(const journal_record& r) noexcept {
          !r.idempotency && !r.dead_lettered && r.dead_letters_removed.empty();
 }
 
-// Of those that a record puts and settles itself: their receivers, elsewhere, had them long ago.
-void settle_own(journal_record& r) {
+// A record consumes a message of its own where the receiver, elsewhere, had it long ago. It has to name the new lane of that message.
+void point_at_own_messages(journal_record& r) {
   for (auto& c : r.consumed)
     if (c.id.sequence == r.sequence && c.id.index > 0) c.where = r.messages[c.id.index - 1].ref.where;
 }
@@ -69,7 +72,10 @@ class joined_shards {
       m.ref.where = lane_of(m, partitions_, 1);
       now(m.ref.id.sequence);
       now(m.causation);
-      r.arrived_from ? void(m.first_id = {}) : now(m.first_id.sequence);
+      if (r.arrived_from)
+        m.first_id = {};
+      else
+        now(m.first_id.sequence);
     };
     for (auto& m : r.messages) {
       const auto to = leaves_for(m.ref.where);
@@ -83,7 +89,7 @@ class joined_shards {
       for (auto& m : r.held->messages) move(m);
     if (r.dead_lettered) move(r.dead_lettered->message);
     r.arrived_from.reset();
-    settle_own(r);
+    point_at_own_messages(r);
     give(std::move(r));
   }
 
@@ -189,7 +195,7 @@ class divided_shards {
     if (r.held)
       for (auto& m : r.held->messages) m.ref.where = lane_here(m);
     if (r.dead_lettered) r.dead_lettered->message.ref.where = lane_here(r.dead_lettered->message);
-    settle_own(r);
+    point_at_own_messages(r);
     give(std::move(r), home);
   }
 
@@ -230,8 +236,8 @@ class divided_shards {
 
   lane lane_here(const stored_message& m) const { return lane_of(m, partitions_, shards_); }
 
-  // Each shard has that of its own: what was consumed there, and messages to those who live there. They are no longer on their way, so none
-  // that their sender puts later overtakes them.
+  // Each shard has that of its own: what was consumed there, and messages to aggregates that live there. They are no longer on their way,
+  // so none that their sender puts later overtakes them.
   void take_without_subject(const journal_record& r, const record_taker& give) const {
     const auto receives = [&](const stored_message& m) {
       const auto heard = consumed_in_.find(m.ref.id);
@@ -249,7 +255,7 @@ class divided_shards {
         m.causation = r.sequence;
         if (!is_here) own.consumed.push_back(m.ref);
       }
-      settle_own(own);
+      point_at_own_messages(own);
       if (has_messages || (r.messages.empty() && !own.consumed.empty())) give(std::move(own), shard);
     }
   }
@@ -257,10 +263,10 @@ class divided_shards {
   const system_declaration& system_;
   const shard_id shards_;
   const std::uint16_t partitions_;
-  std::vector<std::vector<std::uint8_t>> homes_;  // by context and number: the shard, + 1; 0: nobody is there
+  std::vector<std::vector<std::uint8_t>> homes_;  // by context and number: the shard, + 1; 0: no such aggregate
   std::vector<note> notes_;                       // by sequence
-  std::set<message_id> waiting_;                  // messages that nobody has consumed …
-  std::map<message_id, shard_id> consumed_in_;    // … or somebody in another shard
+  std::set<message_id> waiting_;                  // messages that are not consumed …
+  std::map<message_id, shard_id> consumed_in_;    // … or are, in another shard
 };
 
 }  // namespace

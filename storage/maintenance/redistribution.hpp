@@ -1,8 +1,8 @@
 // Puts records into another number of shards: several become one, then one becomes several. For `restore`.
 //
 // Aggregates that act together stay together. An aggregate goes where its context places it, by its state. One that is not placed goes with
-// those whose steps it confirmed, or who began its conversation, so what was asked for stays with its asker; else where its number says.
-// What waits for somebody who lives elsewhere then is sent there by the first node that starts. Numbers stay as they are: homes.hpp finds
+// those whose steps it confirmed, or that began its conversation, so what was asked for stays with its asker; else where its number says.
+// A message whose receiver lives elsewhere then is sent there by the first node that starts. Numbers stay as they are: homes.hpp finds
 // those that say nothing any more.
 #pragma once
 

@@ -22,6 +22,8 @@ namespace crema::storage {
 
 namespace {
 
+// ---- up to where
+
 // What is decided at the same time may come to the journal in another order, and a clock is set by a little now and then. Only what is
 // later by more than this is taken for another time.
 constexpr std::int64_t jitter_ms = 1000;
@@ -37,7 +39,7 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   const auto types = system.catalog();
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
-  bool inside = false;
+  bool inside = false;  // of a run of records that are not later
   for (merged_log log(from); const auto next = log.next();) {
     const auto& raw = next->raw;
     const auto offset = log.offset_of(*next);
@@ -47,14 +49,16 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
     earliest_ms = std::min(earliest_ms, record.at.ms);
     latest_ms = std::max(latest_ms, record.at.ms);
     if (record.at.ms <= time.ms) {
-      if (!std::exchange(inside, true)) ends.emplace_back();
+      if (!inside) ends.emplace_back();
+      inside = true;
       ends.back() = {offset + (record.width() - 1) * from.size(), record.at};
     } else if (record.at.ms > time.ms + jitter_ms) {
       inside = false;
     }
   }
   const auto asked = "--to " + to_iso_text(time);
-  if (latest_ms < earliest_ms) refuse_format(asked + ": the journal has no records; leave --to out");
+  const bool has_records = earliest_ms <= latest_ms;
+  if (!has_records) refuse_format(asked + ": the journal has no records; leave --to out");
   const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
   if (now.ms < time.ms) refuse_format(asked + " is in the future; " + range);
   if (ends.empty()) refuse_format(asked + " is before the first record; " + range);
@@ -80,6 +84,8 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   }
   refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
+
+// ---- replaying
 
 constexpr std::size_t batch_records = 5000;  // written by one transaction; bounds the memory too
 
@@ -227,9 +233,13 @@ class replay {
     auto& a = at->second;
     if (!fresh) return a;
     const auto now = to_.read();
-    if (auto row = read_row(*now, *context.state, {false, context.index}, id)) return a = {std::move(row->row), row->version, false};
-    if (auto row = read_row(*now, *context.state, archive_of(context.index), id)) return a = {std::move(row->row), row->version, true};
-    return a = {value(*context.state, context.state->make())};
+    if (auto row = read_row(*now, *context.state, {false, context.index}, id))
+      a = {std::move(row->row), row->version, false};
+    else if (auto archived = read_row(*now, *context.state, archive_of(context.index), id))
+      a = {std::move(archived->row), archived->version, true};
+    else
+      a.state = value(*context.state, context.state->make());
+    return a;
   }
 
   void derive(commit_item& item, const journal_record& r) {
@@ -398,12 +408,12 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   };
   std::deque<replay> into;
   for (auto* const s : to) into.emplace_back(*s, system);
-  const auto write = [&](journal_record r, shard_id shard) {
-    spellings.merge(r);
-    auto body = encode_body(r);
-    into[shard].take(std::move(r), std::move(body));
-  };
   if (moves) {
+    const auto write = [&](journal_record r, shard_id shard) {
+      spellings.merge(r);
+      auto body = encode_body(r);
+      into[shard].take(std::move(r), std::move(body));
+    };
     const auto read_all = [&](const record_taker& take, bool is_last) {
       read(is_last ? "records restored" : "records looked at", [&](journal_record& r, auto, shard_id shard) { take(std::move(r), shard); });
     };
@@ -420,7 +430,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   report.respelled = spellings.spellings();
   for (auto* const s : to) {
     note_spellings(*s, system);
-    note_making(*s, making::views);  // the rest of it is there
+    begin_making(*s, making::views);  // the rest of it is there
     rebuild_views(*s, system, [&](std::uint64_t done) {
       if (done % progress_every == 0) progress("records taken into the views", done);
     });

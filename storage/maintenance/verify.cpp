@@ -1,7 +1,10 @@
-// `verify`: one walk through the journal feeds all checks; those that compare rows are in verify_rows.cpp. Also the reports as text.
+// `verify`: one walk through the journal feeds all checks; those that compare rows are in verify_rows.cpp. Also the reports
+// of `verify` and `restore` as text.
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <iostream>
+#include <map>
 #include <set>
 
 #include "behaviors/core/book_sums.hpp"
@@ -123,7 +126,7 @@ class log_check {
     next_ = std::max(next_, r.sequence + r.width());
     for (const auto* a : {&r.subject, &r.correlation}) highest_[a->context] = std::max(highest_[a->context], a->id);
     put(r);
-    settle(r);
+    consume(r);
   }
 
   void finish() {
@@ -156,7 +159,7 @@ class log_check {
     if (r.dead_lettered) dead_letters_.insert(r.sequence);
   }
 
-  void settle(const journal_record& r) {
+  void consume(const journal_record& r) {
     const auto take_out = [&](const outbox_ref& ref) {
       if (outbox_.erase(ref) == 0)
         in_.fault(place_of(r) + " settles " + name_of(ref) + ", which was not outstanding: it was settled before, or never put.");
@@ -349,6 +352,8 @@ void check_every_value(const verify_scope& in) {
       for (bool there = at->seek({}); there; there = at->next()) in.guarded([&] { (void)at->value(); });
     });
 }
+
+// ---- reports
 
 struct figure {
   std::string_view name, text;

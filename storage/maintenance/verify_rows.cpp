@@ -315,7 +315,7 @@ class view_check final : public rows_check {
 
   void write_down() {
     unwritten_ = 0;
-    // All let go of what they read before anything is written: of a table that somebody reads, the store in memory makes a copy.
+    // All let go of what they read before anything is written: of a table that is being read, the store in memory makes a copy.
     std::vector<commit_item> items;
     for (auto& c : contexts_)
       if (c.views)

@@ -144,12 +144,15 @@ std::optional<making> being_made(const snapshot& s) {
   return *what == making_views ? making::views : making::restored;
 }
 
-void note_making(store& s, std::optional<making> what) {
+void begin_making(store& s, making what) {
   const auto tx = s.write();
-  if (what)
-    tx->put(table::meta, making_key, what == making::views ? making_views : making_restored);
-  else
-    tx->erase(table::meta, making_key);
+  tx->put(table::meta, making_key, what == making::views ? making_views : making_restored);
+  tx->commit();
+}
+
+void end_making(store& s) {
+  const auto tx = s.write();
+  tx->erase(table::meta, making_key);
   tx->commit();
 }
 

@@ -17,8 +17,8 @@ inline constexpr std::uint64_t format_version = 8;
 /// What takes several commits to make. Noted by the first of them and forgotten by the last, so that half of it is never taken for whole.
 enum class making : std::uint8_t { restored, views };
 std::optional<making> being_made(const snapshot& s);
-/// Nothing: it is finished.
-void note_making(store& s, std::optional<making> what);
+void begin_making(store& s, making what);
+void end_making(store& s);
 
 /// Makes a new directory ready, or checks that an existing one was written by this system in this format with these partitions,
 /// and that no field list has lost, moved or changed a field (which would misread what is on disk). New fields and types are
@@ -54,7 +54,7 @@ std::optional<std::string> find_history(const store& s);
 /// How many of a collection's finders, from the first, have all their entries. 0 where data are so old that it is not noted.
 std::size_t finders_indexed(const snapshot& s, const resource_declaration& resource);
 
-/// Writes what is missing. Nobody else may write meanwhile. Begins anew after a crash. Returns how many rows were looked at.
+/// Writes what is missing. Nothing else may write meanwhile. Begins anew after a crash. Returns how many rows were looked at.
 std::uint64_t index_new_finders(store& s, const system_declaration& system);
 
 }  // namespace crema::storage

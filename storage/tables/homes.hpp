@@ -43,7 +43,7 @@ class homes {
   const states state_of_;
   const shard_id shards_;
   mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
-  std::vector<std::vector<std::uint8_t>> learnt_;                     // by context and old number: its shard, + 1; 0: nobody is there
+  std::vector<std::vector<std::uint8_t>> learnt_;                     // by context and old number: its shard, + 1; 0: no such aggregate
   std::atomic<bool> has_learnt_{false};
 };
 

@@ -34,7 +34,11 @@ template <class... Int>
 std::string key_from(Int... numbers) {
   char key[(sizeof(Int) + ...)];
   char* to = key;
-  (write_big_endian(std::exchange(to, to + sizeof(Int)), numbers), ...);
+  const auto append = [&to](auto number) {
+    write_big_endian(to, number);
+    to += sizeof number;
+  };
+  (append(numbers), ...);
   return {key, sizeof key};
 }
 
@@ -95,7 +99,10 @@ constexpr std::size_t text_length(std::size_t cut) noexcept { return cut + 1 + (
 // Bytes of the first value of a key, behind its first byte.
 std::size_t first_value_length(std::string_view key) {
   if (key.front() == index_by_range) return 0;
-  if (key.front() == index_by_number) return key.size() < 2 || key[1] == index_null ? 1 : key[1] == index_decimal ? 13 : 9;
+  if (key.front() == index_by_number) {
+    if (key.size() < 2 || key[1] == index_null) return 1;
+    return key[1] == index_decimal ? 13 : 9;
+  }
   const auto end = key.find('\0', 1);
   if (key.front() != index_by_text || end == std::string_view::npos) throw decode_error("an index key is of no known kind");
   return text_length(end - 1);
@@ -281,7 +288,7 @@ std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string
 }
 
 std::string_view name_of(table t) noexcept {
-  // FROZEN: they are the databases on disk.
+  // In the order of `table`. FROZEN: they are the databases on disk.
   constexpr std::string_view names[table_count] = {"journal",     "state",       "index", "views",   "outbox", "timers",
                                                    "idempotency", "deadletters", "meta",  "applied", "schemas"};
   return static_cast<std::size_t>(t) < table_count ? names[static_cast<std::size_t>(t)] : "unknown";

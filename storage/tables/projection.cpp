@@ -1,9 +1,13 @@
 #include "storage/tables/projection.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <stdexcept>
+#include <utility>
 
 #include "storage/tables/format.hpp"
+#include "storage/tables/layout.hpp"
 #include "storage/tables/used_numbers.hpp"
 #include "storage/write_set.hpp"
 
@@ -89,7 +93,7 @@ class projection::overlay final {
  public:
   explicit overlay(const store& s) : store_(s), in_(read_shard_place(*s.read())) {}
 
-  /// One snapshot until the next take(): nobody else writes these views, and what was taken is written before more is shown.
+  /// One snapshot until the next take(): nothing else writes these views, and what was taken is written before more is shown.
   void begin() {
     if (!snapshot_) snapshot_ = store_.read();
   }
@@ -195,7 +199,7 @@ class projection::overlay final {
 
   bool is_asked(const index_owner& owner) const { return std::find(asked_.begin(), asked_.end(), owner) != asked_.end(); }
 
-  // Changed entries are put in order only when somebody searches them.
+  // Changed entries are put in order only when a view searches them.
   void update_index(const index_owner& asked) {
     if (!is_asked(asked)) {
       asked_.push_back(asked);
@@ -238,8 +242,8 @@ class projection::overlay final {
   }
 
   std::string last_in_overlay(const std::string& prefix) const {
-    for (auto at = std::reverse_iterator(index_.lower_bound(after_prefix(prefix))); at != index_.rend() && at->first.starts_with(prefix);
-         ++at)
+    const std::reverse_iterator last_one(index_.lower_bound(after_prefix(prefix)));
+    for (auto at = last_one; at != index_.rend() && at->first.starts_with(prefix); ++at)
       if (at->second) return at->first;
     return {};
   }
@@ -263,7 +267,7 @@ class projection::overlay final {
   std::vector<index_owner> asked_;                                                          // the finders that last() was asked for
   std::map<std::string, bool> index_;  // their entries in item_, and whether each stays …
   std::size_t indexed_bytes_ = 0;      // … up to here
-  last_rows last_rows_;                // what last() found, by index prefix: nobody else writes these views
+  last_rows last_rows_;                // what last() found, by index prefix: nothing else writes these views
   wire::writer key_;                   // kept for its memory
   std::map<std::uint16_t, std::uint64_t> numbers_;
   std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
@@ -387,15 +391,15 @@ std::optional<commit_item> projection::take() {
 }
 
 void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress) {
-  note_making(s, making::views);
+  begin_making(s, making::views);
   forget_views(s, system);
   try {
     project_everything(s, system, progress);
   } catch (const view_failed&) {  // every commit had the rows and the checkpoint up to which they reach
-    note_making(s, std::nullopt);
+    end_making(s);
     throw;
   }
-  note_making(s, std::nullopt);
+  end_making(s);
 }
 
 }  // namespace crema::storage

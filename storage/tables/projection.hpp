@@ -63,6 +63,7 @@ class shown_records {
   std::uint64_t changes_ = 0;
 };
 
+/// Lets one context's views take in the records that are shown, and gathers what they change.
 class projection {
  public:
   /// Reads the context's checkpoint. Throws storage_error or decode_error where it cannot be read.

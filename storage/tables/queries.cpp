@@ -1,6 +1,7 @@
 #include "storage/tables/queries.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <set>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "storage/journal/journal.hpp"
 #include "storage/tables/format.hpp"
 
+// How far the pages of one history have come. Only this file looks into it.
 class crema::history_trail {
  public:
   std::uint64_t at = 0;                // the record that the way back comes to next; 0: it has come to its end
@@ -18,6 +20,8 @@ class crema::history_trail {
 namespace crema::storage {
 
 namespace {
+
+// ---- pages of rows
 
 // A range of keys whose last 8 bytes are the number of a row.
 struct key_range {
@@ -51,7 +55,8 @@ void append_sort_bytes(std::string& key, const scalar& s, bool descending) {
     if (c == '\0' && std::holds_alternative<std::string_view>(s)) key += '\xff';
   }
   if (std::holds_alternative<std::string_view>(s)) key.append(2, '\0');
-  for (auto at = from; descending && at < key.size(); ++at) key[at] = static_cast<char>(~key[at]);
+  if (!descending) return;
+  for (auto at = from; at < key.size(); ++at) key[at] = static_cast<char>(~key[at]);
 }
 
 std::string sort_bytes(const std::vector<sort_key>& sort, const record_type& type, const stored_row& row) {
@@ -100,6 +105,8 @@ std::optional<page> sorted_rows(const snapshot& s, const record_type& type, coll
   return p;
 }
 
+// ---- spellings of phone numbers
+
 // FROZEN.
 constexpr std::string_view country_key = "country";
 std::string spellings_prefix(std::string_view country, std::string_view canonical) {
@@ -132,6 +139,8 @@ std::set<std::string> spellings_of(const snapshot& s, const text_formats& format
     if (const auto noted = at->key().substr(prefix.size()); formats.same(f, noted, sent)) all.emplace(noted);
   return all;
 }
+
+// ---- events
 
 // 0: the aggregate never recorded anything.
 std::uint64_t newest_record(const snapshot& s, std::uint16_t context, std::uint64_t id) {
@@ -197,7 +206,7 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
   return true;
 }
 
-// False: the page is full, or the limit came first.
+// Fills the page from one aggregate's own records. False: the page is full, or the limit came first.
 bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   page.trail = query.trail ? query.trail : std::make_shared<history_trail>(history_trail{newest_record(s, *query.context, *query.id)});
   std::uint32_t left = query.scan_limit;

@@ -1,9 +1,11 @@
 // Reads of what is committed: pages of rows, searches, events. On the caller's thread, bounded by the request.
+// Only note_spellings writes: what a search needs to know of old phone numbers, at a start or a restore.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
