@@ -34,7 +34,7 @@ enum class storage_errc : std::uint8_t {
   corrupt,      ///< what was read cannot be right
   format,       ///< written by another version, or not a crema directory
   unsupported,  ///< a key is too long, or the file system cannot do what LMDB needs
-  stopped,      ///< somebody asked for the end of what was under way
+  stopped,      ///< the caller asked for the end of what was under way
   expired,      ///< a snapshot was held for too long; read on, or anew, with another one
   outdated,     ///< a copy cannot be brought up to date from here
 };

@@ -36,7 +36,12 @@ inline void append_change(std::string& out, const change& c) {
   out.append(one.view());
 }
 
-inline void apply_change(transaction& to, const change& c) { c.value ? to.put(c.where, c.key, *c.value) : to.erase(c.where, c.key); }
+inline void apply_change(transaction& to, const change& c) {
+  if (c.value)
+    to.put(c.where, c.key, *c.value);
+  else
+    to.erase(c.where, c.key);
+}
 
 /// Calls visit(change) for each, in their order. Throws decode_error.
 template <class Visit>

@@ -44,7 +44,7 @@ void tell_service_manager(phase now, const std::string& status);
 std::optional<std::chrono::milliseconds> watchdog_limit();
 void tell_alive();
 
-/// What somebody outside wants.
+/// What a signal asks for.
 enum class request {
   end,     ///< SIGTERM, SIGINT
   reload,  ///< SIGHUP: open the log files anew, read secrets and certificates again

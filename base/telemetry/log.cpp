@@ -127,7 +127,8 @@ std::string text_line(std::string_view message, const auto& fields) {
     if (plain(value)) {
       out += value;
     } else {
-      append_escaped(out += '"', value);
+      out += '"';
+      append_escaped(out, value);
       out += '"';
     }
   }

@@ -1,9 +1,9 @@
 #include "base/telemetry/log_queue.hpp"
 
 #include <fcntl.h>
+#include <spdlog/sinks/rotating_file_sink.h>
 #include <unistd.h>
 
-#include <spdlog/sinks/rotating_file_sink.h>
 #include <algorithm>
 #include <cstdio>
 #include <exception>

@@ -9,6 +9,7 @@
 
 #include <spdlog/details/log_msg.h>
 #include <spdlog/sinks/sink.h>
+
 #include <atomic>
 #include <chrono>
 #include <condition_variable>

@@ -3,6 +3,7 @@
 #include <openssl/ocsp.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
+
 #include <array>
 #include <fstream>
 #include <iterator>
@@ -12,6 +13,8 @@
 #include "base/process/freed.hpp"
 
 namespace crema::tls {
+
+namespace ssl = boost::asio::ssl;
 
 namespace {
 
@@ -29,8 +32,6 @@ int answer_with_staple(SSL* connection, void* staple) {
 }
 
 }  // namespace
-
-namespace ssl = boost::asio::ssl;
 
 void show(ssl::context& context, const named_file& certificate, const named_file& key) {
   boost::system::error_code e;
@@ -67,7 +68,7 @@ std::string read_staple(const named_file& file) {
   return bytes;
 }
 
-void send_staple(boost::asio::ssl::context& context, const std::string& staple) {
+void send_staple(ssl::context& context, const std::string& staple) {
   SSL_CTX_set_tlsext_status_cb(context.native_handle(), answer_with_staple);
   SSL_CTX_set_tlsext_status_arg(context.native_handle(), const_cast<std::string*>(&staple));
 }

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Words of the file. FROZEN.
+// Words of the file `contents`. FROZEN.
 constexpr std::string_view word_holds = "holds", word_state = "state", word_system = "system";
 constexpr std::string_view word_one = "one", word_several = "several";
 constexpr std::array<std::string_view, 3> state_words{"being-made", "being-restored", "whole"};  // in the order of directory_state
@@ -133,28 +133,11 @@ void require_one_system(const fs::path& directory) {
                 (directory / (c->systems.empty() ? "SYSTEM" : c->systems.front())).string());
 }
 
-directory_of_several::directory_of_several(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
-  const auto found = read_contents(directory_);
-  if (found ? !found->several : fs::exists(directory_ / data_file_name))
-    refuse_format("the data directory " + directory_.string() +
-                  " holds one system; serve that one without --all, or choose another directory with --data");
-  contents_ = found.value_or(directory_contents{true, directory_state::whole, {}});
-  if (!found) write_contents(directory_, contents_);
-}
-
-bool directory_of_several::has(std::string_view system) const {
-  return std::find(contents_.systems.begin(), contents_.systems.end(), system) != contents_.systems.end();
-}
-
-void directory_of_several::note_made(const std::vector<std::string>& systems) {
-  const auto before = contents_.systems.size();
-  for (const auto& s : systems)
-    if (!has(s)) contents_.systems.push_back(s);
-  if (contents_.systems.size() > before) write_contents(directory_, contents_);
-}
-
 directory_lock::directory_lock(const fs::path& directory, directory_use use) {
-  use == directory_use::write ? lock_to_write(directory) : lock_to_read(directory);
+  if (use == directory_use::write)
+    lock_to_write(directory);
+  else
+    lock_to_read(directory);
 }
 
 void directory_lock::lock_to_write(const fs::path& directory) {
@@ -180,6 +163,26 @@ void directory_lock::lock_to_read(const fs::path& directory) {
   if (try_lock(directory_.get(), LOCK_SH) != EWOULDBLOCK) return;
   file_.reset(open_private(directory / "lock", O_RDONLY));
   refuse_locked(directory, file_.get() >= 0 ? holder_of(file_.get()) : std::string{});
+}
+
+directory_of_several::directory_of_several(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
+  const auto found = read_contents(directory_);
+  if (found ? !found->several : fs::exists(directory_ / data_file_name))
+    refuse_format("the data directory " + directory_.string() +
+                  " holds one system; serve that one without --all, or choose another directory with --data");
+  contents_ = found.value_or(directory_contents{true, directory_state::whole, {}});
+  if (!found) write_contents(directory_, contents_);
+}
+
+bool directory_of_several::has(std::string_view system) const {
+  return std::find(contents_.systems.begin(), contents_.systems.end(), system) != contents_.systems.end();
+}
+
+void directory_of_several::note_made(const std::vector<std::string>& systems) {
+  const auto before = contents_.systems.size();
+  for (const auto& s : systems)
+    if (!has(s)) contents_.systems.push_back(s);
+  if (contents_.systems.size() > before) write_contents(directory_, contents_);
 }
 
 }  // namespace crema::storage

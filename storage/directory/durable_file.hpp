@@ -1,5 +1,6 @@
 // Files and directories whose names survive a power cut, and which only their owner may read: what is in them is customers' data.
-// A name is durable once its directory was synced; a file's sync does not cover it. Any thread.
+// A name is durable once its directory was synced; a file's sync does not cover it.
+// Also the calls on open files that all stores share, and syncs that do not hold up a commit. Any thread.
 #pragma once
 
 #include <cstdint>

@@ -234,7 +234,10 @@ std::optional<opening_mark> read_mark(MDB_txn* txn) {
   try {
     const auto all = to_view(bytes);
     wire::reader in(all);
-    const opening_mark mark{in.byte() != 0, {in.fixed64(), in.fixed64()}};
+    opening_mark mark;
+    mark.open = in.byte() != 0;
+    mark.file.inode = in.fixed64();
+    mark.file.born_ns = in.fixed64();
     const auto told = in.fixed64();
     return told == checksum(all.substr(0, all.size() - 8), 0) ? std::optional(mark) : std::nullopt;
   } catch (const decode_error&) { return std::nullopt; }

@@ -1,5 +1,6 @@
 // What crema does for LMDB's data file, and LMDB does not: each value has a checksum, the file says whether it was closed, it can be read
-// where it is too short, its disk space is reserved ahead, and its copy can be stopped. Private to storage/lmdb.
+// where it is too short, its disk space is reserved ahead, and its copy can be stopped.
+// First come LMDB's errors as storage errors, and owners of its handles. Private to storage/lmdb.
 #pragma once
 
 #include <lmdb.h>

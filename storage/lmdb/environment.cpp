@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <memory>
 #include <stdexcept>
 #include <string>
 
+#include "base/process/freed.hpp"
 #include "storage/directory/durable_file.hpp"
 
 namespace crema::storage {
@@ -134,7 +136,10 @@ environment::environment(const fs::path& directory, const lmdb_options& options)
   if (directory_file_.get() < 0) check(errno, "open the data directory");
   if (is_new) write_contents(directory_, {false, options.to_restore ? directory_state::being_restored : directory_state::being_made, {}});
   open_env();
-  is_new ? make_tables() : open_what_is_there();
+  if (is_new)
+    make_tables();
+  else
+    open_what_is_there();
   if (!options_.read_only) sync_path(directory_);
 }
 

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "storage/directory/data_directory.hpp"
+#include "storage/directory/durable_file.hpp"
 #include "storage/lmdb/data_file.hpp"
 #include "storage/lmdb/lmdb_store.hpp"
 
@@ -79,7 +80,7 @@ class environment {
   std::optional<zeros_behind_end> zeros_;
   std::uint64_t page_bytes_ = 0;
   std::uint64_t map_reserve_bytes_ = 0;
-  std::optional<preallocation> ahead_;  // behind env_: it ends while the file is open
+  std::optional<preallocation> ahead_;  // after env_, as it needs the open file in its destructor
   MDB_dbi list_of_tables_ = 0;
   std::array<MDB_dbi, table_count> tables_{};
 

@@ -40,9 +40,13 @@ struct tree {
 };
 
 tree tree_at(std::string_view bytes, std::size_t at) {
-  const auto word = [&](std::size_t offset) { return number_at<std::uint64_t>(bytes, at + offset); };
-  return {
-      number_at<std::uint16_t>(bytes, at + 4), number_at<std::uint16_t>(bytes, at + 6), word(8), word(16), word(24), word(32), word(40)};
+  return {.flags = number_at<std::uint16_t>(bytes, at + 4),
+          .depth = number_at<std::uint16_t>(bytes, at + 6),
+          .branch_pages = number_at<std::uint64_t>(bytes, at + 8),
+          .leaf_pages = number_at<std::uint64_t>(bytes, at + 16),
+          .overflow_pages = number_at<std::uint64_t>(bytes, at + 24),
+          .entries = number_at<std::uint64_t>(bytes, at + 32),
+          .root = number_at<std::uint64_t>(bytes, at + 40)};
 }
 
 // Whether the page says of itself that it is this one, and of this kind.
@@ -111,6 +115,7 @@ bool is_less(bool numbers, std::string_view a, std::string_view b) {
   return number_at<std::uint64_t>(a, 0) < number_at<std::uint64_t>(b, 0);
 }
 
+// Walks every tree of a file that is not written to, and claims each page once.
 class checker {
  public:
   explicit checker(const std::filesystem::path& path) : file_(open_private(path, O_RDONLY)) {
@@ -155,8 +160,11 @@ class checker {
     if ((number_at<std::uint16_t>(bytes, 10) & meta_page) == 0 || number_at<std::uint32_t>(bytes, 16) != lmdb_magic ||
         number_at<std::uint32_t>(bytes, 20) != lmdb_version)
       return std::nullopt;
-    return meta{number_at<std::uint32_t>(bytes, 40), tree_at(bytes, 40), tree_at(bytes, 40 + tree_bytes),
-                number_at<std::uint64_t>(bytes, 40 + 2 * tree_bytes), number_at<std::uint64_t>(bytes, 48 + 2 * tree_bytes)};
+    return meta{.page_bytes = number_at<std::uint32_t>(bytes, 40),
+                .free_pages = tree_at(bytes, 40),
+                .tables = tree_at(bytes, 40 + tree_bytes),
+                .last_page = number_at<std::uint64_t>(bytes, 40 + 2 * tree_bytes),
+                .transaction = number_at<std::uint64_t>(bytes, 48 + 2 * tree_bytes)};
   }
   meta newest_meta() const {
     const auto is_size = [](std::size_t n) { return n >= 512 && n <= 65536 && (n & (n - 1)) == 0; };
@@ -337,6 +345,7 @@ std::uint64_t last_before_damage(const page_report& pages) {
   return can_begin(pages) && pages.journal_sound_to > 1 ? pages.journal_sound_to - 1 : 0;
 }
 
+// One step of scrub_pages. It reads from the root down each time, as the file changes between steps.
 class table_scrub {
  public:
   table_scrub(const pages_of_snapshot& pages, table t, scrubbed& found) : pages_(pages), table_(t), found_(found) {}

@@ -4,7 +4,7 @@
 // to a failed assertion. Solution: the pages of data that may be damaged are looked at first, with bounds on everything:
 // each page is read by pread. What has no fault here, LMDB can read to its end.
 //
-// Memory: a bit for each page of the file, and a page for each level of a tree, of which there are 32 at most.
+// Memory of check_pages: a bit for each page of the file, and a page for each level of a tree, of which there are 32 at most.
 //
 // Reads the file as LMDB 0.9 writes it on a 64-bit machine.
 #pragma once
@@ -67,7 +67,7 @@ struct pages_of_snapshot {
 
 /// store::scrub of a file that is in use: one leaf page after the other, in the order of the keys, each value against its checksum.
 ///
-/// Problem: damage is to be found before somebody needs the value, and LMDB trusts its pages: a walk over all of them by its cursors
+/// Problem: damage is to be found before a reader needs the value, and LMDB trusts its pages: a walk over all of them by its cursors
 /// comes to each spoilt number, and some of those end the process. It also maps what it reads, which an idle node does not give back.
 /// Solution: pages are read from the file, without LMDB. A page that is damaged costs what lies below it, and the walk goes on where the
 /// page before said that it ends: always behind where it was.

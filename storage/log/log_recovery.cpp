@@ -3,7 +3,10 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <string_view>
+#include <utility>
 
+#include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -97,6 +100,7 @@ struct log_damaged : storage_error {
                             ". 'crema verify --repair' says what could be kept; else restore a backup.");
 }
 
+// Reads a log that is not written to, segment by segment, and tells its end from damage.
 class recovery {
  public:
   /// `passes_over`: it goes on behind what is damaged, where that is all in `applied`.
@@ -315,13 +319,13 @@ void copy_segment(const fs::path& from, const fs::path& to) {
 
 }  // namespace
 
-void visit_behind_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
-  (void)recovery(directory, applied, visit, true).run();
-} catch (const log_damaged&) {}  // beyond what is applied
-
 recovered_log recover_log(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) {
-  return recovery(directory, applied, visit, false).run();
+  return recovery(directory, applied, visit, /*passes_over=*/false).run();
 }
+
+void visit_behind_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
+  (void)recovery(directory, applied, visit, /*passes_over=*/true).run();
+} catch (const log_damaged&) {}  // beyond what is applied
 
 std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_place& end, std::uint16_t shard, std::uint64_t from,
                                         const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit) {

@@ -29,11 +29,11 @@ struct recovered_log {
   latest_notes notes;
 };
 
+/// Reads the log for open_log, and throws what that does.
+recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
+
 /// Visits what recover_log does, and throws nothing for damage: where what is damaged is applied, it goes on behind it, else it ends.
 void visit_behind_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
-
-/// As open_log.
-recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
 /// Of a log that is written to meanwhile: visits the entries of the shard from index `from` on, but no notes, up to `end`, where it was
 /// durable. Returns the last index, or `from` - 1; nothing where there is a gap, or a segment was used again (`is_there` says no more).

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <utility>
 
 #include "storage/store.hpp"
 
@@ -123,6 +124,7 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
     if (n < 0) refuse("write", errno);
     auto done = static_cast<std::size_t>(n);
     from += done;
+    // A write may end early: it goes on behind the pieces that are written, within the first one that is not.
     for (; left != parts.end() && done >= left->iov_len; ++left) done -= left->iov_len;
     if (done > 0) *left = {static_cast<char*>(left->iov_base) + done, left->iov_len - done};
   }

@@ -69,10 +69,10 @@ struct latest_note {
 using latest_notes = std::map<std::uint16_t, latest_note>;
 void remember(latest_notes& notes, const log_entry& entry);
 
-/// Open. Threads: as its owner says.
+/// An open segment. Threads: as its owner says.
 class segment_file {
  public:
-  enum class use { read = O_RDONLY, write = O_RDWR, make = O_RDWR | O_CREAT | O_TRUNC };
+  enum class use { read = O_RDONLY, write = O_RDWR, make = O_RDWR | O_CREAT | O_TRUNC };  ///< as flags of open(2)
   /// Throws storage_error (full, io).
   segment_file(std::filesystem::path path, use how);
 

@@ -11,6 +11,7 @@
 #include <mutex>
 #include <new>
 #include <numeric>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -268,7 +269,8 @@ class segmented_log final : public write_ahead_log {
     const auto end = durable_;
     const auto released = released_.contains(shard) ? released_.at(shard) : 0;
     lock.unlock();
-    const auto last = read_shard(std::move(segments), end, shard, from, std::bind_front(&segmented_log::has_segment, this), visit);
+    const auto is_there = [this](std::uint64_t segment) { return has_segment(segment); };
+    const auto last = read_shard(std::move(segments), end, shard, from, is_there, visit);
     return last && *last >= released;
   }
 
@@ -330,9 +332,13 @@ class segmented_log final : public write_ahead_log {
           storage_errc::io,
           "An earlier write to the log failed, so what is on disk is not known; restart crema: it recovers from what is there.");
   }
-  void or_break(auto work) try { work(); } catch (...) {
-    broken_ = true;
-    throw;
+  void or_break(auto work) {
+    try {
+      work();
+    } catch (...) {
+      broken_ = true;
+      throw;
+    }
   }
 
   bool has_segment(std::uint64_t number) const {

@@ -32,7 +32,10 @@ void write_down(store& into, const layer& what, const state_place& place) {
     std::size_t n = 0;
     for (at.seek({}); at.there(); at.next(), ++n) {
       const change c{t, at.key(), at.value()};
-      has_rows&& n % 9 % 2 == 1 ? later.push_back(c) : apply_change(*tx, c);
+      if (has_rows && n % 9 % 2 == 1)
+        later.push_back(c);
+      else
+        apply_change(*tx, c);
       if (later.size() == 1024) second_pass();  // while their pages are in the processor's cache
     }
     second_pass();

@@ -67,7 +67,8 @@ class flusher {
   std::chrono::nanoseconds commits_waited() const noexcept { return std::chrono::nanoseconds(waited_ns_.load(std::memory_order_relaxed)); }
   /// Since this was opened. Any thread.
   std::uint64_t flushed_bytes() const noexcept { return flushed_bytes_.load(std::memory_order_relaxed); }
-  /// A snapshot that begins now expires beyond these. One flush, or two in a row, end none that has only just begun.
+  /// The flushed_bytes() beyond which a snapshot expires that begins now.
+  /// One flush, or two in a row, end none that has only just begun.
   std::uint64_t expiry_from_now() const noexcept {
     return flushed_bytes() + std::max(options_.snapshot_bytes_max, 2 * options_.memory_bytes_max);
   }

@@ -11,6 +11,7 @@
 // Where flushes cannot keep up, each commit waits a little, the longer the more is in memory (flusher.hpp); at `memory_bytes_max` it waits
 // for a flush.
 // Opening it replays the log behind the state's place into memory. Closing it writes everything to the state store.
+// A backup is a copy of the state store with what was in memory; the log brings it forward later (copy_to, update_copy).
 //
 // Threads: as storage/store.hpp says. One commit at a time.
 // In a cluster the same store follows a log that several replicas agree on: replica_store.

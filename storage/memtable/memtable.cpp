@@ -76,7 +76,11 @@ class merged_cursor final : public cursor {
   }
   void pass_key(way w) {
     move_all([&](auto& walk) {
-      if (walk.there() && walk.key() == key_) w == way::up ? walk.next() : walk.prev();
+      if (!walk.there() || walk.key() != key_) return;
+      if (w == way::up)
+        walk.next();
+      else
+        walk.prev();
     });
   }
 
@@ -90,10 +94,11 @@ class merged_cursor final : public cursor {
       here_ = nullptr;
       for (const auto& walk : over_)
         if (is_nearer(walk)) here_ = &walk;
-      if (is_nearer(below_)) here_ = nullptr;
-      if (here_ == nullptr && !below_.there()) break;
-      key_ = here_ != nullptr ? here_->key() : below_.key();
-      if (here_ == nullptr || here_->value()) {  // the state's value is not read: a step over a damaged one goes on
+      const bool is_below = is_nearer(below_);
+      if (!is_below && here_ == nullptr) break;
+      if (is_below) here_ = nullptr;
+      key_ = is_below ? below_.key() : here_->key();
+      if (is_below || here_->value()) {  // the state's value is not read: a step over a damaged one goes on
         place_ = place::on_entry;
         return true;
       }

@@ -212,12 +212,12 @@ class memtable_walk {
   const skip_list::version* seen_ = nullptr;
 };
 
-/// Memtables, the newest first, each as a commit left it.
+/// A memtable as a commit left it.
 struct layer {
   const memtable* changes = nullptr;
   std::uint64_t number = 0;  ///< commits up to this one are seen
 };
-using layers = std::vector<layer>;
+using layers = std::vector<layer>;  ///< the newest first
 
 /// What the topmost layer that knows the key says; null: none does.
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept;

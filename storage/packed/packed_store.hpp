@@ -27,7 +27,7 @@ namespace crema::storage {
 /// Neighbours resemble each other: a key is written as what it does not share with the one before it, numbers as differences, and an
 /// entry that is like one before it, apart from numbers, says so in one byte. An index entry of 40 bytes becomes one of five.
 ///
-/// This one is read or changed as a whole. Views of keys and values die with the next load, put or clear.
+/// This class reads or changes a block as a whole. Views of keys and values die with the next load, put or clear.
 class entry_block {
  public:
   void clear() noexcept;
