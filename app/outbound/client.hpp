@@ -79,7 +79,7 @@ struct answer {
   std::string body{};                         ///< where nobody takes it piece by piece
 };
 
-/// Takes a piece of the body of an answer with that status.
+/// Takes a piece of the body of an answer with that status; also of a redirect that is then followed.
 using piece_taker = std::function<void(unsigned status, std::string_view piece)>;
 /// `on_piece`: else the body is kept in the answer. Throws what `on_piece` and request::on_header throw.
 answer send_and_wait(request r, piece_taker on_piece = nullptr);

@@ -376,6 +376,19 @@ TEST_CASE("cli: a fault whose options cannot be read is usage, with the fix") {
   CHECK_THAT(crema({"fault", "list", "--url", disabled.url()}).err, Contains("not enabled"));
 }
 
+TEST_CASE("cli: given a redirect with a body, then only the answer behind it counts") {
+  const auto redirected = [](std::vector<std::string> words, const std::string& status, const std::string& body) {
+    const canned_node node(status, body);
+    const canned_node proxy("307 Temporary Redirect\r\nLocation: " + node.url() + "/", "<html>Moved</html>");
+    words.insert(words.end(), {"--url", proxy.url()});
+    return crema(words);
+  };
+  CHECK(redirected({"context", "list"}, "200 OK", R"([{"name":"order"}])").out == "name\norder\n");
+  CHECK(redirected({"context", "stop", "order", "--json"}, "200 OK", "").out == "{}\n");
+  CHECK_THAT(redirected({"context", "stop", "coffee"}, "404 Not Found", R"({"detail":"There is no context coffee."})").err,
+             Contains("answered 404: There is no context coffee."));
+}
+
 TEST_CASE("cli: a refusal is told in the node's words") {
   canned_node node("404 Not Found", R"({"title":"Not Found","status":404,"detail":"There is no context coffee."})");
   const auto r = crema({"context", "stop", "coffee", "--url", node.url()});
