@@ -7,8 +7,10 @@
 #include <condition_variable>
 #include <ctime>
 #include <fstream>
+#include <functional>
 #include <future>
 #include <iostream>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <thread>
 
@@ -183,6 +185,8 @@ void drain(http::server& server) {
   server.stop();
 }
 
+// ---- all of it, in order
+
 // Until a signal; then requests in flight finish, and everything is on disk.
 void serve_until_signal(const cli::serve_options& options, const process::signals& signals) {
   const auto descriptors = process::raise_descriptor_limit();
@@ -190,7 +194,7 @@ void serve_until_signal(const cli::serve_options& options, const process::signal
   const std::filesystem::path directory = settings.data_directory;
   const actors::system_clock time;
   telemetry::metrics metrics;
-  const bool posts = settings.notify_by != config::notify_adapter::log || !settings.otlp.url.empty();
+  const bool posts = settings.notify_by != config::notify_adapter::log || !settings.otlp.url.empty();  // else no client, nor its thread
   const commands::shared_parts shared{time, metrics, posts ? std::make_shared<outbound::client>() : nullptr};
 
   served_systems systems(options.system, options.settings, shared, signals);

@@ -1,15 +1,17 @@
-// A running node as the commands speak to it: by HTTP, one request at a time, waited for. And the commands that have more to do than to
-// send one request and print a table or a sentence. Each returns the process's exit code.
+// The command line's client of a running node: HTTP, one request at a time, waited for. Below it are the commands that do more than send
+// one request and print a table or a sentence, by the file that they are in. Each returns the process's exit code.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <iosfwd>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "app/cli/terminal.hpp"
@@ -17,7 +19,9 @@
 
 namespace crema::cli {
 
-/// Each ends a command, and what() tells the operator why. Exit code 2.
+// Each of these ends a command, and what() tells the operator why.
+
+/// Exit code 2.
 struct usage_error : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -30,7 +34,7 @@ struct unreachable : command_failed {
   using command_failed::command_failed;
 };
 
-/// What sends a request throws command_failed.
+/// A function that sends a request throws unreachable; all but send() also throw command_failed for a refusal.
 class remote {
  public:
   /// `url`: "http://host:port" or https://, also with a path that everything is below. Throws usage_error for another.
@@ -41,7 +45,9 @@ class remote {
                             std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
   /// `on_piece` takes the body of a success piece by piece, as it comes; what it throws passes through.
   outbound::answer send(outbound::request r, const std::function<void(std::string_view)>& on_piece = nullptr) const;
+  /// Throws command_failed with the status and the node's reason.
   [[noreturn]] void fail(const outbound::answer& a) const;
+  /// The JSON document at `target`.
   nlohmann::json fetch(const std::string& target) const;
 
   /// Prints a document: as it is for programs, else by `for_people`.
@@ -62,6 +68,7 @@ class remote {
 /// A part of a path or a query, percent-encoded.
 std::string encoded(std::string_view s);
 
+// ---- remote.cpp
 struct event_options {
   std::string from;  ///< an offset, alone or behind its history; empty: the first
   bool follow = false;

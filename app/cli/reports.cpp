@@ -183,13 +183,13 @@ void print_differences(std::ostream& out, const json& book) {
 }
 
 std::string advice_on_books(const json& books) {
-  for (const auto* status : {"broken", "pending"})
+  for (const std::string_view status : {"broken", "pending"})
     for (const auto& b : books)
       for (const auto& d : array_at(b, "differences"))
         if (text_at(d, "status") == status) {
           const auto trace = "What led to the first: crema trace " + text_at(d, "of");
-          return *status == 'b' ? trace + ". What waits: crema outbox"
-                                : "Something is under way, or was given up (crema deadletters list). " + trace;
+          return status == "broken" ? trace + ". What waits: crema outbox"
+                                    : "Something is under way, or was given up (crema deadletters list). " + trace;
         }
   return {};
 }

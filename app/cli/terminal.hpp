@@ -48,7 +48,7 @@ void print_table(std::ostream& out, const nlohmann::json& rows, const std::vecto
 inline constexpr std::size_t short_text = 80, long_text = 400;  ///< columns
 /// Text from a node, on one line and with what could drive the terminal written out; cut after `columns_max`.
 std::string one_line(std::string_view s, std::size_t columns_max = short_text);
-/// Of UTF-8.
+/// Cuts UTF-8 between characters.
 std::string first_characters(std::string_view text, std::size_t count);
 
 /// Fields of a node's answers. What is missing, or of another type, is null or empty.

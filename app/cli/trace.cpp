@@ -54,8 +54,9 @@ std::string mark_words(const json& step) {
   if (state == "unknown") marks = "its record was not found";
   if (const auto& letter = member_at(step, "deadLetter"); letter.is_object()) {
     const auto count = [&](const char* key) { return whole(number_in(letter, key).value_or(0)); };
-    const std::string fate = state == "dropped" ? "dropped " : "replayed ";
-    add_to_list(marks, (state == "dead" ? "" : fate) + "dead letter " + count("id") + " after " + count("attempts") + " tries");
+    auto words = "dead letter " + count("id") + " after " + count("attempts") + " tries";
+    if (state != "dead") words.insert(0, state == "dropped" ? "dropped " : "replayed ");
+    add_to_list(marks, words);
   }
   if (const auto tries = number_in(step, "failedTries")) add_to_list(marks, whole(*tries) + (*tries > 1 ? " failed tries" : " failed try"));
   if (step.value("undone", false)) add_to_list(marks, "undone");

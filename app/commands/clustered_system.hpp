@@ -2,11 +2,12 @@
 // node leads.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <memory>
-#include <vector>
 
 #include "actors/node.hpp"
+#include "app/commands/served_system.hpp"
 #include "cluster/host/shard_host.hpp"
 #include "cluster/settings.hpp"
 #include "storage/faulty/faulty_store.hpp"
@@ -16,19 +17,6 @@ namespace crema::commands {
 
 /// Where and how a replica keeps its data. Without what a running one needs.
 cluster::replica_parts replica_parts_of(const std::filesystem::path& directory, const storage::node_store_options& store);
-
-/// What runs a system in this process: a single node, or a member of a cluster with one shard or with several.
-class deployment {
- public:
-  virtual ~deployment() = default;
-  virtual front_door& door() noexcept = 0;
-  virtual std::vector<feed_source*> feeds() = 0;  ///< by shard
-  virtual void start() = 0;
-  virtual void stop() = 0;
-  virtual void cancel_backups() = 0;
-  /// Of the links to other nodes. Throws std::invalid_argument, and the old ones stay.
-  virtual void reload_certificates() {}
-};
 
 struct member_parts {
   cluster::node_settings cluster;

@@ -12,8 +12,10 @@
 #include <thread>
 
 #include "actors/messaging/notifier.hpp"
+#include "actors/node.hpp"
 #include "actors/store_readers.hpp"
 #include "app/cli/cli.hpp"
+#include "app/commands/clustered_system.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
@@ -22,6 +24,7 @@
 #include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/node_store.hpp"
 
 namespace crema::commands {
 
@@ -134,9 +137,7 @@ system_declaration system_of(const config::values& v, const std::string& name, c
 class single_node final : public deployment {
  public:
   single_node(const actors::node_dependencies& parts, const actors::runtime_settings& settings)
-      : node_(parts, settings), feed_(*parts.system, *parts.store, [this] {
-          return actors::stored_feed::leader{{std::shared_ptr<void>(), &node_}, 1};
-        }) {}
+      : node_(parts, settings), feed_(*parts.system, *parts.store, [this] { return leader(); }) {}
 
   front_door& door() noexcept override { return node_; }
   std::vector<feed_source*> feeds() override { return {&feed_}; }
@@ -145,6 +146,9 @@ class single_node final : public deployment {
   void cancel_backups() override { node_.cancel_backups(); }
 
  private:
+  // Always this node, in one term. The pointer does not own it.
+  actors::stored_feed::leader leader() { return {{std::shared_ptr<void>(), &node_}, 1}; }
+
   actors::node node_;
   actors::stored_feed feed_;
 };

@@ -9,16 +9,20 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "app/commands/clustered_system.hpp"
 #include "app/outbound/client.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/history.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
+#include "behaviors/core/declaration.hpp"
+#include "behaviors/core/feed_source.hpp"
+#include "behaviors/core/front_door.hpp"
 #include "config/settings.hpp"
 #include "storage/directory/data_directory.hpp"
+#include "storage/faulty/faulty_store.hpp"
 
 namespace crema::commands {
 
@@ -27,6 +31,19 @@ struct shared_parts {
   const actors::clock& time;
   telemetry::metrics& metrics;
   std::shared_ptr<outbound::client> client;  ///< for what is posted; absent where nothing is
+};
+
+/// What runs a system in this process: a single node, or a member of a cluster with one shard or with several.
+class deployment {
+ public:
+  virtual ~deployment() = default;
+  virtual front_door& door() noexcept = 0;
+  virtual std::vector<feed_source*> feeds() = 0;  ///< by shard
+  virtual void start() = 0;
+  virtual void stop() = 0;
+  virtual void cancel_backups() = 0;
+  /// Of the links to other nodes. Throws std::invalid_argument, and the old ones stay.
+  virtual void reload_certificates() {}
 };
 
 struct served_system {
@@ -41,7 +58,7 @@ struct served_system {
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::history history;
-  std::unique_ptr<deployment> runs;
+  std::unique_ptr<deployment> runs;  ///< last: it uses the members above, and ends before them
 };
 
 struct served_systems {

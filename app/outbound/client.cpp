@@ -19,6 +19,8 @@
 
 namespace crema::outbound {
 
+// ---- trusted CAs
+
 struct trust {
   std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store{X509_STORE_new(), X509_STORE_free};
   std::string mark;  // another text for each trust of this process, in the form of a path at which nothing is
@@ -57,6 +59,8 @@ void reloadable_trust::reload() {
   }
   present_ = std::move(next);
 }
+
+// ---- one exchange
 
 namespace {
 
@@ -100,7 +104,7 @@ std::string_view error_word(CURLcode result) {
   }
 }
 
-// One exchange. It belongs to one thread at a time.
+// A request as libcurl carries it out. It belongs to one thread at a time.
 class transfer {
  public:
   explicit transfer(request r, piece_taker on_piece = nullptr) : request_(std::move(r)), on_piece_(std::move(on_piece)) {
@@ -302,8 +306,12 @@ class transfer {
     const std::string_view piece(bytes, size * n);
     t.body_bytes_ += piece.size();
     t.too_long_ = t.body_bytes_ > t.request_.body_bytes_max;
-    const auto take = [&] { t.on_piece_ ? t.on_piece_(t.status(), piece) : void(t.body_ += piece); };
-    return !t.too_long_ && t.guarded(take) ? piece.size() : 0;
+    return !t.too_long_ && t.guarded([&] { t.take_piece(piece); }) ? piece.size() : 0;
+  }
+
+  void take_piece(std::string_view piece) {
+    if (on_piece_) return on_piece_(status(), piece);
+    body_ += piece;
   }
 
   static CURLcode on_tls(CURL*, void* ssl_context, void* self) {
@@ -361,6 +369,8 @@ bool is_loopback(const std::string& url) {
   const auto host = parts.part(CURLUPART_HOST);
   return host == "localhost" || host == "[::1]" || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
+
+// ---- many exchanges on one thread
 
 class client::loop {
  public:

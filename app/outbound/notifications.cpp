@@ -19,6 +19,8 @@ namespace {
 
 using verdict = delivery_report::verdict;
 
+// ---- the webhook
+
 constexpr std::string_view key_prefix = "whsec_";
 constexpr std::size_t key_bytes_min = 24, key_bytes_max = 64;
 
@@ -88,6 +90,8 @@ delivery_report report_of_post(const std::string& url, const answer& a) {
   return r;
 }
 
+// ---- e-mail
+
 // The text's first line, as encoded words (RFC 2047): each has whole characters, and fits a line of 76.
 std::string subject_of(const notification& n) {
   const auto line = (n.number > 0 ? "#" + std::to_string(n.number) + " " : "") + n.text.substr(0, n.text.find('\n'));
@@ -134,7 +138,9 @@ delivery_report report_of_mail(const answer& a) {
           a.status >= 400 ? "it answered " + std::to_string(a.status) : a.trouble};
 }
 
-// `refused`: the line for the log.
+// ---- both
+
+// Turns the answer into a report by `report_of`, and hands that to `done`. `refused`: the line for the log.
 client::answer_taker report_to(std::function<void(delivery_report)> done, std::string id, const char* refused, auto report_of) {
   return [done = std::move(done), id = std::move(id), refused, report_of](const answer& a) {
     auto report = report_of(a);

@@ -4,6 +4,13 @@
 // that fails, say because the receiver's certificate is not trusted, is a failed try like any other.
 #pragma once
 
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "app/outbound/client.hpp"
 #include "app/outbound/settings.hpp"
 #include "behaviors/core/notification_sink.hpp"

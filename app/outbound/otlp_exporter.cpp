@@ -19,6 +19,8 @@ namespace {
 
 using nlohmann::json;
 
+// ---- URLs as they may be shown to others: without secrets
+
 // "%20" → " "; what is no such code stays as it is.
 std::string percent_decoded(std::string_view text) {
   std::string out;
@@ -82,6 +84,8 @@ std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
   std::from_chars(port.data(), port.data() + port.size(), number);  // leaves it as it is where there is none
   return {host, number};
 }
+
+// ---- spans in JSON
 
 // Span.SpanKind of trace.proto.
 enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
@@ -183,10 +187,6 @@ json resource_attributes(const resource& r, std::string_view system) {
   return all;
 }
 
-bool may_be_tried_again(unsigned status) noexcept {
-  return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
-}
-
 }  // namespace
 
 std::vector<std::pair<std::string, std::string>> parse_attributes(const std::vector<std::string>& written) {
@@ -208,6 +208,8 @@ std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
   }
   return dump_json(json{{"resourceSpans", std::move(resources)}});
 }
+
+// ---- batches on their way to the collector
 
 // Everything but stop() runs on the client's thread, which keeps it until the last call is over. At most one batch is on its way.
 class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
@@ -257,7 +259,8 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
   void go_on() {
     if (on_its_way_ || ended_) return;
     take_new();
-    batch_.empty() ? next_batch() : send();
+    if (!batch_.empty()) return send();
+    next_batch();
   }
 
   void next_batch() {
@@ -266,7 +269,8 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     batch_.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(queue_.begin() + static_cast<std::ptrdiff_t>(n)));
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(n));
     if (!batch_.empty()) return send();
-    stopping_ ? end() : wait(settings_.interval);
+    if (stopping_) return end();
+    wait(settings_.interval);
   }
 
   void take_new() {
@@ -287,6 +291,10 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->present()};
     r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
     client_.send(std::move(r), [self = shared_from_this()](const answer& a) { self->on_answer(a); });
+  }
+
+  static bool may_be_tried_again(unsigned status) noexcept {
+    return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
   }
 
   void on_answer(const answer& a) {

@@ -73,6 +73,8 @@ bool write_as_part(const std::shared_ptr<joint_write>& all, feed_source& to, std
 
 }  // namespace
 
+// ---- the members of one group
+
 bool group_memory::replace(std::size_t old_bytes, std::size_t new_bytes) noexcept {
   if (new_bytes <= old_bytes) return true;
   if (used_bytes + new_bytes - old_bytes > bytes_max) return false;
@@ -317,6 +319,8 @@ void group::restore(std::string_view encoded, std::int64_t now_ms) {
   }
 }
 
+// ---- all groups, with their offsets
+
 bool is_group_name(std::string_view name) noexcept {
   return !name.empty() && name.size() <= 255 && std::none_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 127; });
 }
@@ -331,6 +335,11 @@ bool consumer_group::has_committed(const topic& t) const { return has_topic(offs
 bool consumer_group::is_reading(const topic& t) const {
   const auto subscribes = [&](const member* m) { return std::ranges::count(m->topics, t.name) > 0; };
   return std::ranges::any_of(members.members(), subscribes) || has_topic(leases, t);
+}
+
+bool consumer_group::is_unused() const {
+  return members.is_unused() && leases.empty() && stored_generation == members.generation() &&
+         std::all_of(offsets.begin(), offsets.end(), [](const offset_map& o) { return o.empty(); });
 }
 
 bool coordinator::is_active(std::int64_t now_ms) {
@@ -441,11 +450,6 @@ void coordinator::tick(std::int64_t now_ms) {
   }
   std::erase_if(groups_, [](const auto& g) { return g.second.is_unused(); });
   measure();
-}
-
-bool consumer_group::is_unused() const {
-  return members.is_unused() && leases.empty() && stored_generation == members.generation() &&
-         std::all_of(offsets.begin(), offsets.end(), [](const offset_map& o) { return o.empty(); });
 }
 
 }  // namespace crema::feed

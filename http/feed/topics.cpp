@@ -28,6 +28,8 @@ constexpr std::size_t tail_bytes_max = 1U << 20U;
 
 }  // namespace
 
+// ---- topics and their aliases
+
 topic_list::topic_list(const std::vector<of_system>& systems, const std::vector<std::string>& aliases) {
   for (std::size_t i = 0; i < systems.size(); ++i) {
     const auto& s = *systems[i].declared;
@@ -66,6 +68,8 @@ const topic* topic_list::find(std::string_view name) const noexcept {
   const auto at = std::find_if(all_.begin(), all_.end(), [&](const topic& t) { return t.name == name; });
   return at == all_.end() ? nullptr : &*at;
 }
+
+// ---- where a partition's events are in the journal
 
 shard_index::shard_index(feed_source& source, std::size_t contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride)
     : source_(source),
