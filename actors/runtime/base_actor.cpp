@@ -3,6 +3,10 @@
 #include <caf/actor_clock.hpp>
 #include <caf/actor_system.hpp>
 
+#if defined(__SANITIZE_THREAD__)
+#include <sanitizer/tsan_interface.h>
+#endif
+
 namespace crema::actors {
 
 namespace {
@@ -32,14 +36,6 @@ void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox
   auto& timers = to->home_system().clock();
   timers.schedule_message(timers.now() + delay, caf::actor_cast<caf::strong_actor_ptr>(to), std::move(sent));
 }
-
-}  // namespace crema::actors
-
-#if defined(__SANITIZE_THREAD__)
-#include <sanitizer/tsan_interface.h>
-#endif
-
-namespace crema::actors {
 
 // CAF ends an actor that has no behavior.
 caf::behavior base_actor::stay_alive() {
