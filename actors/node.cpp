@@ -308,7 +308,8 @@ json node::inspect(std::string_view report) const {
 json node::traces(std::string_view trace_id) const { return recent_spans(*given_.traces, trace_id); }
 
 json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
-  return queries_.query([&](const auto& now) { return causal_tree_report(*shared_, now, context, id); });
+  const auto forest = queries_.query([&](const auto& now) { return read_causes(*shared_, now, context, id); });
+  return forest ? causal_tree_report(*shared_, *forest, context, id) : json();
 }
 
 json node::holds(std::optional<std::uint16_t> context) const {

@@ -1,6 +1,11 @@
 // How a node is doing: health, circuit breakers, the supervision tree, contexts, books, and the metrics that are sampled.
 #include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
 #include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/services.hpp"
@@ -79,8 +84,6 @@ json children_of(const std::string& path, const std::map<std::string, supervisio
   }
   return children;
 }
-
-constexpr std::size_t differences_listed_max = 20;
 
 const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
 
@@ -200,6 +203,7 @@ json contexts_report(const services& shared) {
 }
 
 json books_report(services& shared) {
+  constexpr std::size_t differences_listed_max = 20;
   const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
   json books = json::array();
   bool balanced = true, broken = false;
@@ -253,24 +257,25 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed often and are tried again", [&shared] { return shared.undos.stuck(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));
-  gauge("crema_store_memory_bytes", "What is in the log and not in the data file yet, in memory",
-        [&shared] { return shared.store.usage().memory_bytes; });
+  const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system
+  gauge("crema_store_memory_bytes", "What is in the log and not in the data file yet, in memory", [usage] { return usage->memory_bytes; });
   counter("crema_scrubbed_bytes_total", "Stored bytes compared with their checksums", value_of(shared.scrub.bytes));
   counter("crema_scrub_rounds_total", "How often all that is stored was compared", value_of(shared.scrub.rounds));
   gauge("crema_damaged_values", "Stored values that the last scrub found damaged", value_of(shared.scrub.damaged));
   counter("crema_clock_jumps_total", "Jumps of the machine's clock that the node followed", [&time] { return time.look().jumps; });
   counter("crema_store_commits_waited_seconds_total", "Time that commits waited, as the data file could not take as much as came",
-          [&shared] { return std::chrono::duration<double>(shared.store.usage().commits_waited).count(); });
+          [usage] { return std::chrono::duration<double>(usage->commits_waited).count(); });
   std::vector<telemetry::gauge> broken;  // by book
   for (const auto& b : shared.system.books)
     broken.push_back(shared.metrics.make_gauge("crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes",
                                                {{"book", b.name}}));
 
-  return [&shared, samplers, broken] {
-    for (const auto& sample : samplers) try {
-        sample();
-      } catch (const storage::storage_error&) {  // health says what is wrong with the disk
-      }
+  return [&shared, usage, samplers, broken] {
+    try {
+      *usage = shared.store.usage();
+    } catch (const storage::storage_error&) {  // health says what is wrong with the disk
+    }
+    for (const auto& sample : samplers) sample();
     const auto books = shared.books.look(shared.time.wall(), shared.settings.books_pending).books;
     for (std::size_t i = 0; i < broken.size(); ++i) broken[i].set(static_cast<double>(books[i].broken + books[i].groups_broken));
   };

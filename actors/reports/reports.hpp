@@ -11,6 +11,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "base/telemetry/trace.hpp"
+#include "storage/journal/causal_tree.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 
@@ -43,6 +44,9 @@ inline constexpr const char* key_answered = "its Idempotency-Key has been answer
 // ---- traces.cpp
 /// `trace_id` as trace_ring::recent has it. Null where there is nothing of that trace. `node`: where they were recorded, in a cluster.
 nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node = {});
-nlohmann::json causal_tree_report(const services& shared, const storage::snapshot& now, std::uint16_t context, std::uint64_t id);
+/// Apart from its report, so that no snapshot stays open while spans are looked up.
+std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
+                                                  std::uint64_t id);
+nlohmann::json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id);
 
 }  // namespace crema::actors

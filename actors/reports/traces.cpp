@@ -168,22 +168,25 @@ class tree_writer {
 
 }  // namespace
 
-json causal_tree_report(const services& shared, const storage::snapshot& now, std::uint16_t context, std::uint64_t id) {
+std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
+                                                  std::uint64_t id) {
   const auto [here, count] = shared.settings.place;
   std::vector<std::unique_ptr<storage::snapshot>> others(count);
   std::vector<const storage::snapshot*> shards(count, &now);
   for (shard_id s = 0; s < count; ++s)
     if (s != here) shards[s] = (others[s] = shared.homes->state_of(s).read()).get();
-  const auto forest = storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
-  if (!forest) return {};
+  return storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
+}
+
+json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id) {
   span_lookup spans(shared.traces);
   period all;
-  all.take_in(forest->roots, spans);
+  all.take_in(forest.roots, spans);
   return {{"aggregate", shared.system.contexts[context].name + "/" + std::to_string(id)},
           {"startedAt", to_iso_text({all.first_us / 1000})},
           {"durationMs", static_cast<double>(all.last_us - all.first_us) / 1000},
-          {"complete", forest->complete},
-          {"steps", tree_writer(shared, spans, all.first_us).write(forest->roots)}};
+          {"complete", forest.complete},
+          {"steps", tree_writer(shared, spans, all.first_us).write(forest.roots)}};
 }
 
 json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node) {
