@@ -6,6 +6,10 @@
 #include <caf/send.hpp>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <stdexcept>
+#include <thread>
+#include <utility>
+#include <vector>
 
 #include "actors/messaging/relay.hpp"
 #include "actors/reports/reports.hpp"

@@ -75,8 +75,7 @@ class node final : public front_door {
   /// Backups under way end soon, refused, and leave nothing: before a stop waits for what is under way.
   void cancel_backups() { backups_.cancel(); }
   /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. A reader that merges the events of
-  /// all
-  /// shards waits for this one until then.
+  /// all shards waits for this one until then.
   void skip_to(std::uint64_t next_offset);
   /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/relay.hpp.
   void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);

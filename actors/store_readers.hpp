@@ -19,6 +19,8 @@
 
 namespace crema::actors {
 
+class node;
+
 /// The queries of the front door. Each sees the state as one commit left it, and throws query_refused where that took too long.
 class stored_queries {
  public:
@@ -50,8 +52,6 @@ class stored_queries {
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
 };
-
-class node;
 
 /// One shard as the event feed sees it. Its notes are written through the journal of the node that leads.
 class stored_feed final : public feed_source {

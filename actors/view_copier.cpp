@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <utility>
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
@@ -84,8 +83,9 @@ void view_copier::run(const std::stop_token& stop) {
     } catch (const std::exception& e) {
       if (stop.stop_requested()) break;
       failures_.add();
-      if (std::exchange(failure_, e.what()) != e.what())
+      if (failure_ != e.what())
         telemetry::log(telemetry::level::warn, "views are not copied now; it is tried again", {{"error", e.what()}});
+      failure_ = e.what();
     }
     if (connected_.exchange(false)) pause = first_pause;
     std::unique_lock lock(mutex_);

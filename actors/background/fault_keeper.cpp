@@ -73,10 +73,14 @@ class fault_keeper : public base_actor {
   using lines = std::map<pair_key, line>;
 
   static pair_key key_of(const delivery& d) { return {d.from.context, d.from.id, d.from.key, d.to.context, d.to.id, d.to.key}; }
+  static link link_of(const delivery& d) { return {d.from.context, d.to.context}; }
 
   void receive(detoured d) {
     const auto key = key_of(*d.what);
-    if (const auto at = lines_.find(key); at != lines_.end()) return at->second.behind.push_back(std::move(d));
+    if (const auto at = lines_.find(key); at != lines_.end()) {
+      at->second.behind.push_back(std::move(d));
+      return;
+    }
     if (const auto slow_one = to_be_overtaken_.find(link_of(*d.what)); slow_one != to_be_overtaken_.end()) {
       const auto overtaken = lines_.find(slow_one->second);
       to_be_overtaken_.erase(slow_one);
@@ -179,8 +183,6 @@ class fault_keeper : public base_actor {
     ticking_ = true;
     send_after(this, busy ? tick_busy : tick_idle, look_around{});
   }
-
-  static link link_of(const delivery& d) { return {d.from.context, d.to.context}; }
 
   services& shared_;
   lines lines_;

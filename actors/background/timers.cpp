@@ -89,7 +89,8 @@ class timer_service : public base_actor {
       copy_origin(*r, *m);
       r->compensating = m->compensating;
       r->fired.emplace_back(m->due_ms, m->ref.id);
-      r->messages.emplace_back(*m).due_ms = 0;
+      r->messages.push_back(*m);
+      r->messages.back().due_ms = 0;
       const auto written = shared_.journal.append({.record = r});
       if (!written) return;
       --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name

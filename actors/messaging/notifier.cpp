@@ -14,7 +14,6 @@
 
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/notification_sink.hpp"
 #include "behaviors/core/text.hpp"
 #include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
@@ -192,11 +191,11 @@ class notifier : public base_actor {
   void on_exit() override {
     if (home_) home_->close();
     sink_.reset();
-    kept_.clear();
+    stash_.clear();
     waiting_.clear();
     in_flight_.clear();
     failing_ = {};
-    show_figures();
+    show_status();
   }
 
   const char* name() const override { return "crema.notifier"; }
@@ -223,10 +222,10 @@ class notifier : public base_actor {
       case inbox::verdict::now: waiting_.push_back({{m->ref}, m}); break;
       case inbox::verdict::never: return;
       case inbox::verdict::later:
-        kept_.push_back(m);
-        if (kept_.size() > waiting_max) {
+        stash_.push_back(m);
+        if (stash_.size() > waiting_max) {
           inbox_.overflow();
-          kept_.clear();
+          stash_.clear();
         }
         return;
     }
@@ -252,9 +251,9 @@ class notifier : public base_actor {
       if (inbox_.state() == inbox::phase::needs_barrier) {
         pass_barrier();
       } else {
-        for (auto& m : kept_)
+        for (auto& m : stash_)
           if (!inbox_.was_read(m->ref)) waiting_.push_back({{m->ref}, m});
-        kept_.clear();
+        stash_.clear();
       }
     }
   }
@@ -263,7 +262,7 @@ class notifier : public base_actor {
     while (in_flight_.size() < shared_.settings.notify_concurrent_max)
       if (!send_again() && !send_next()) break;
     wake_for_retries();
-    show_figures();
+    show_status();
   }
 
   // A receiver that has rested is tried again; never with so many at a time that the others would wait for it.
@@ -432,7 +431,7 @@ class notifier : public base_actor {
                                         {{"context", context_.name}, {"result", result}});
   }
 
-  void show_figures() {
+  void show_status() {
     auto& shown = shared_.contexts[context_.index];
     shown.failing_receivers.store(failing_.count(), std::memory_order_relaxed);
     shown.waiting_for_receivers.store(failing_.waiting(), std::memory_order_relaxed);
@@ -444,7 +443,7 @@ class notifier : public base_actor {
   std::shared_ptr<notification_sink> sink_;
   std::shared_ptr<return_address> home_;  // of the tries' outcomes
   inbox inbox_;
-  std::deque<stored_message_ptr> kept_;
+  std::deque<stored_message_ptr> stash_;  // until the reading from disk is done
   std::deque<letter> waiting_;
   failing_receivers failing_;
   std::unordered_map<std::uint64_t, letter> in_flight_;

@@ -1,4 +1,5 @@
 // Time and randomness come in from here and nowhere else, so that a whole node can run in virtual time.
+// With them, what is reckoned from them alone: the back-off, the guard against a clock that jumps, the ages of records.
 #pragma once
 
 #include <algorithm>

@@ -26,17 +26,28 @@ struct rule {
 };
 
 rule rule_of(fault_kind k) {
-  if (k == fault_kind::crash)
-    return {{scope::aggregate, scope::context, scope::child},
-            "an aggregate (payment/17), a context (payment) or a supervised actor (payment/partition-3, payment/supervisor, timers, root)"};
-  if (k == fault_kind::throws || k == fault_kind::hang)
-    return {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"};
-  if (k == fault_kind::slow || k == fault_kind::full)
-    return {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal"};
-  if (k == fault_kind::stall) return {{scope::child}, "a projector (customercenter/projector)"};
-  if (k == fault_kind::fail || k == fault_kind::torn) return {{scope::journal}, "the journal"};
-  if (is_state(k)) return {{scope::node}, "the node"};
-  return {{scope::link}, "a link between two contexts (order->payment)"};
+  switch (k) {
+    case fault_kind::crash:
+      return {
+          {scope::aggregate, scope::context, scope::child},
+          "an aggregate (payment/17), a context (payment) or a supervised actor (payment/partition-3, payment/supervisor, timers, root)"};
+    case fault_kind::throws:
+    case fault_kind::hang: return {{scope::aggregate, scope::context}, "an aggregate (payment/17) or a context (payment)"};
+    case fault_kind::slow:
+    case fault_kind::full:
+      return {{scope::aggregate, scope::context, scope::journal}, "an aggregate (payment/17), a context (payment) or the journal"};
+    case fault_kind::drop:
+    case fault_kind::delay:
+    case fault_kind::repeat:
+    case fault_kind::reorder: return {{scope::link}, "a link between two contexts (order->payment)"};
+    case fault_kind::stall: return {{scope::child}, "a projector (customercenter/projector)"};
+    case fault_kind::fail:
+    case fault_kind::torn: return {{scope::journal}, "the journal"};
+    case fault_kind::jump:
+    case fault_kind::kill:
+    case fault_kind::zombie: return {{scope::node}, "the node"};
+  }
+  return {};
 }
 
 rejection bad(std::string field, const std::string& fix) {
@@ -81,6 +92,8 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   if (notifies) known += ", notifier";
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
+
+// ---- whether a fault fits a request, or an occasion
 
 // What the kind needs beside its target.
 std::optional<rejection> misfit(const fault_request& a) {
@@ -266,7 +279,7 @@ void fault_board::recount(std::int64_t now_ms) {
   living_links_ = links;
 }
 
-// Counts a strike under the lock, and tells of it without.
+// Counts a strike, then unlocks and tells the observer. Afterwards `e` may be gone.
 void fault_board::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;

@@ -32,7 +32,8 @@ std::vector<storage::stored_message> inbox::read(const storage::snapshot& s, con
     if (ref.id.sequence > barrier_) break;
     read_up_to_ = at->key();
     if (is_hold(ref)) continue;
-    found.emplace_back(decode_waiting(at->value(), types)).ref = ref;
+    found.push_back(decode_waiting(at->value(), types));
+    found.back().ref = ref;
   }
   if (found.empty()) {
     phase_ = overflowed_ ? phase::needs_barrier : phase::live;

@@ -7,11 +7,13 @@
 #include <atomic>
 #include <bit>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <numeric>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -145,7 +147,7 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
   return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
 }
 
-/// Under which the table `idempotency` has it.
+/// The key as the table `idempotency` has it.
 inline std::string_view stored_key(const idempotency_key& k) noexcept {
   return {reinterpret_cast<const char*>(k.key.data()), k.key.size()};
 }
@@ -233,7 +235,7 @@ struct services {
     return next_number(before, settings.place);
   }
 
-  /// Hands it to `traces`, where it is wanted.
+  /// Hands a span to `traces`, where it is wanted.
   void record_span(const ended_span& ended);
   /// An injected fault struck a delivery to `to` that carries `what`, in the span `at`. Always kept.
   void mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <caf/send.hpp>
 #include <limits>
+#include <utility>
 
 #include "actors/background/background.hpp"
 #include "actors/entity/entity.hpp"
@@ -106,7 +107,8 @@ struct look_whether_open {};
 constexpr milliseconds look_whether_open_every{2};
 constexpr std::size_t bulkhead_child = 0;
 
-// One context's part of the supervision tree: its bulkhead, its partitions, its projector and its notifier. Starts and stops the context.
+// One context's part of the supervision tree: its bulkhead, its partitions, its projector, its notifier and its relays. Starts and stops
+// the context.
 class context_supervisor : public supervisor {
  public:
   context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, std::shared_ptr<notification_sink> sink,
@@ -131,7 +133,7 @@ class context_supervisor : public supervisor {
 
   void on_exit() override {
     shared_.contexts[context_.index].running = false;
-    for (std::size_t i = 0; i < parts_.size(); ++i) fence_off(i);
+    for (std::size_t i = 0; i < children().size(); ++i) fence_off(i);
     supervisor::on_exit();
     finish_switch();
   }
@@ -187,6 +189,9 @@ class context_supervisor : public supervisor {
     return {};
   }
 
+  bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
+  void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
+
   // A view that throws is the view's matter: tried poison_attempts times for each event, and never the end of its context.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
     return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
@@ -237,9 +242,6 @@ class context_supervisor : public supervisor {
       if (tell) tell();
   }
 
-  bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
-  void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
-
   const context_declaration& context_;
   std::shared_ptr<notification_sink> sink_;
   std::shared_ptr<projection_failures> projection_failures_ = std::make_shared<projection_failures>();
@@ -248,8 +250,8 @@ class context_supervisor : public supervisor {
   std::vector<std::function<void()>> switched_;
 };
 
-// The root of the tree: one supervisor a context, the timers, the housekeeper, the bookkeeper and, where faults are enabled, their keeper.
-// What exceeds its intensity ends the node, which then recovers from what is on disk.
+// The root of the tree: one supervisor a context, the timers, the housekeeper and, where they are needed, the bookkeeper, the fault keeper
+// and the arrivals from other shards. What exceeds its intensity ends the node, which then recovers from what is on disk.
 class root_supervisor : public supervisor {
  public:
   root_supervisor(caf::actor_config& cfg, services& shared, std::shared_ptr<notification_sink> sink,

@@ -65,7 +65,7 @@ class supervisor : public base_actor {
  protected:
   struct child {
     std::string name;
-    handle_slot* slot = nullptr;  ///< where others find it while it runs; null: nobody sends to it
+    handle_slot* slot = nullptr;  ///< where others find it while it runs; null: it has no place in the directory
     caf::actor handle = {};
     std::uint64_t restarts = 0;
     std::string last_failure = {};
@@ -104,8 +104,8 @@ class supervisor : public base_actor {
   virtual bool is_isolated(std::size_t, const caf::error&) const { return false; }
   virtual void count_failure(std::size_t) {}
   virtual void all_stopped() {}
-  /// There were too many failures; `i` was the last.
-  virtual void escalate(std::size_t /*i*/) { quit(caf::exit_reason::unhandled_exception); }
+  /// There were too many failures, the last of them of this child.
+  virtual void escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }
   /// Under which name an injected crash finds it.
   virtual std::string fault_target(std::size_t i) const { return path_ + children_[i].name; }
 
