@@ -1,7 +1,7 @@
 #include "behaviors/core/book_sums.hpp"
 
 #include <algorithm>
-#include <functional>
+#include <utility>
 
 namespace crema {
 
@@ -35,8 +35,7 @@ book_sums::book_sums(const system_declaration& system, std::size_t open_max)
 
 void book_sums::count(const value& event, std::uint64_t number, timestamp at) {
   const auto* type = &event.type();
-  auto l = std::lower_bound(lines_.begin(), lines_.end(), type, [](const line& a, const auto* t) { return std::less<>()(a.event, t); });
-  for (; l != lines_.end() && l->event == type; ++l) {
+  for (auto l = std::ranges::lower_bound(lines_, type, {}, &line::event); l != lines_.end() && l->event == type; ++l) {
     const auto& e = *l->entry;
     const auto amount = static_cast<std::uint64_t>(e.amount(event.data()));
     if (amount != 0) add(books_[l->book], e.number ? e.number(event.data()) : number, e.side, amount, at);

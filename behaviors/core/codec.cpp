@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
+#include <iterator>
 #include <type_traits>
 
 #include "behaviors/core/text.hpp"

@@ -1,6 +1,9 @@
+// Looks things up in a declaration, checks it, and reads an operator's permissions into it. Also the parts of system_builder.hpp that are
+// no templates.
 #include "behaviors/core/declaration.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <stdexcept>
@@ -133,18 +136,30 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
 
 }  // namespace
 
-std::size_t detail::position_at(const record_type& row, std::size_t offset) {
-  return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
+std::optional<std::string> text_formats::respelled(const field_spec& f, const scalar& s) const {
+  const auto* const text = std::get_if<std::string_view>(&s);
+  if (!parse || f.format == text_format::any || text == nullptr) return std::nullopt;
+  auto parsed = parse(f.format, *text);
+  return parsed && *parsed != *text ? std::optional(std::move(*parsed)) : std::nullopt;
 }
 
-finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
-                                  std::vector<std::size_t> group_by) {
-  const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
-  if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
-  for (const auto& f : r.row->fields)
-    if (f.kind != field_kind::integer && !f.nullable)
-      mistake("'" + name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
-  return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
+bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) const {
+  if (a == b) return true;
+  const auto x = respelled(f, a), y = respelled(f, b);
+  return (x ? scalar(*x) : a) == (y ? scalar(*y) : b);
+}
+
+result<value> text_formats::canonical(value command) const {
+  for (const auto& f : command.type().fields) {
+    if (!parse || f.format == text_format::any) continue;
+    const auto sent = f.get(command.data());
+    const auto* const text = std::get_if<std::string_view>(&sent);
+    if (text == nullptr) continue;
+    const auto parsed = parse(f.format, *text);
+    if (!parsed) return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " must " + parsed.why().detail + ".");
+    if (*parsed != *text) command = command.with(f, *parsed);
+  }
+  return command;
 }
 
 bool finder_declaration::finds(const scalar& first) const noexcept {
@@ -312,9 +327,24 @@ void set_permissions(system_declaration& system, const std::string& text) {
   if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);
 }
 
+std::size_t detail::position_at(const record_type& row, std::size_t offset) {
+  return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
+}
+
+finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
+                                  std::vector<std::size_t> group_by) {
+  const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
+  if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
+  for (const auto& f : r.row->fields)
+    if (f.kind != field_kind::integer && !f.nullable)
+      mistake("'" + name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
+  return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
+}
+
 context_declaration& system_builder::add_context(std::string name) {
   auto& c = system_.contexts.emplace_back();
-  c.bulkhead = c.name = std::move(name);
+  c.name = std::move(name);
+  c.bulkhead = c.name;
   c.index = static_cast<std::uint16_t>(system_.contexts.size() - 1);
   return c;
 }
@@ -326,32 +356,6 @@ system_declaration system_builder::build() && {
     for (const auto& e : b.entries)
       if (e.side == book_side::left) b.context = system_.recorder_of(*e.event)->index;
   return std::move(system_);
-}
-
-std::optional<std::string> text_formats::respelled(const field_spec& f, const scalar& s) const {
-  const auto* const text = std::get_if<std::string_view>(&s);
-  if (!parse || f.format == text_format::any || text == nullptr) return std::nullopt;
-  auto parsed = parse(f.format, *text);
-  return parsed && *parsed != *text ? std::optional(std::move(*parsed)) : std::nullopt;
-}
-
-bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) const {
-  if (a == b) return true;
-  const auto x = respelled(f, a), y = respelled(f, b);
-  return (x ? scalar(*x) : a) == (y ? scalar(*y) : b);
-}
-
-result<value> text_formats::canonical(value command) const {
-  for (const auto& f : command.type().fields) {
-    if (!parse || f.format == text_format::any) continue;
-    const auto sent = f.get(command.data());
-    const auto* const text = std::get_if<std::string_view>(&sent);
-    if (text == nullptr) continue;
-    const auto parsed = parse(f.format, *text);
-    if (!parsed) return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " must " + parsed.why().detail + ".");
-    if (*parsed != *text) command = command.with(f, *parsed);
-  }
-  return command;
 }
 
 }  // namespace crema

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <cstdlib>
 
 #include "behaviors/core/text.hpp"
 
@@ -51,7 +50,10 @@ void put_iso(text_appender& out, timestamp t, time_form form) {
 }
 
 void put_date(text_appender& out, std::int64_t yyyymmdd) {
-  if (yyyymmdd <= 0 || yyyymmdd > 99991231) return (void)out.append("null");
+  if (yyyymmdd <= 0 || yyyymmdd > 99991231) {
+    out.append("null");
+    return;
+  }
   const auto v = static_cast<unsigned>(yyyymmdd);
   out.push_back('"');
   put_digits(out, v / 10000, 4).push_back('-');
@@ -97,7 +99,8 @@ void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_f
     if (f.kind == field_kind::time) {
       out.push_back('"');
       put_iso(out, timestamp{*i}, times);
-      return out.push_back('"');
+      out.push_back('"');
+      return;
     }
     const auto at = static_cast<std::size_t>(*i);
     if (at < f.literals.size()) return put_text(out, f.literals[at]);

@@ -5,6 +5,8 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <limits>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -277,6 +279,8 @@ std::optional<rejection> set_field(const field_spec& f, void* object, const json
   return std::nullopt;
 }
 
+// ---- suggestions
+
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
@@ -293,6 +297,8 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
     }
   return d[a.size()][b.size()];
 }
+
+// ---- records
 
 // What is sent back as it was read, field by field.
 class sent_back {

@@ -1,4 +1,5 @@
-// What is stored, as it is asked for and shown: rows, pages of them, events. Storage answers with these, and the front door hands them on.
+// What is stored, as it is asked for and shown: rows, pages and sums of them, events. Storage answers with these, and the front door hands
+// them on.
 #pragma once
 
 #include <array>
@@ -97,7 +98,7 @@ struct finder_declaration;
 std::int64_t saturating_add(std::int64_t a, std::int64_t b) noexcept;
 
 /// What `.sum(…)` declares: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped
-/// by, and the sum of each other integer that cannot be null. The rest is null.
+/// by, and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards.
 std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 
 }  // namespace crema

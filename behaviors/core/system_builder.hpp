@@ -4,8 +4,17 @@
 #pragma once
 
 #include <algorithm>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
 
 #include "behaviors/core/declaration.hpp"
 
@@ -338,6 +347,7 @@ constexpr detail::numbered<Member> numbered_by(Member member) {
   return {member};
 }
 
+/// Writes the two sides of a book:
 ///   s.book("payments", "Each order that stands has its payment.")
 ///       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
 ///       .right("payments", adds<payment_approved>, takes<payment_canceled>);

@@ -47,7 +47,8 @@ bool is_acting(char32_t c) noexcept {
 }
 
 void append_written_out(std::string& out, char32_t acting) {
-  append_hex(out.append("\\u"), std::string{static_cast<char>(acting >> 8U), static_cast<char>(acting)});
+  const char high_and_low[] = {static_cast<char>(acting >> 8U), static_cast<char>(acting)};
+  append_hex(out.append("\\u"), {high_and_low, sizeof high_and_low});
 }
 
 std::string_view trimmed(std::string_view text) noexcept {

@@ -1,5 +1,5 @@
 // Texts as people read them: characters, not bytes, and none that plays tricks on a terminal or on a reader of a log.
-// Pure; any thread.
+// Also hexadecimal and percent encoding, and text_appender, which joins short pieces fast. Pure; any thread.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // W3C trace context (https://www.w3.org/TR/trace-context/): which trace a step belongs to, to and from headers.
-// Pure functions: any thread.
+// Also what a span tells of an HTTP exchange. Pure functions and plain data: any thread.
 #pragma once
 
 #include <array>

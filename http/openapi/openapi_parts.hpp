@@ -27,9 +27,11 @@ inline json with(json part, const char* name, json member) {
 
 // ---- schemas.cpp: JSON Schemas (2020-12)
 
-inline const json text = {{"type", "string"}}, number = {{"type", "integer"}, {"format", "int64"}},
-                  decimal = {{"type", "number"}, {"format", "double"}}, yes_or_no = {{"type", "boolean"}},
-                  any_object = {{"type", "object"}};
+inline const json text = {{"type", "string"}};
+inline const json number = {{"type", "integer"}, {"format", "int64"}};
+inline const json decimal = {{"type", "number"}, {"format", "double"}};
+inline const json yes_or_no = {{"type", "boolean"}};
+inline const json any_object = {{"type", "object"}};
 
 inline json list_of(json items) { return {{"type", "array"}, {"items", std::move(items)}}; }
 inline json map_of(json values) { return with(any_object, "additionalProperties", std::move(values)); }
@@ -41,7 +43,9 @@ inline json between(std::int64_t min, std::int64_t max) { return with(at_least(m
 inline json described(json schema, const std::string& description) { return with(std::move(schema), "description", description); }
 inline json such_as(json schema, const json& example) { return with(std::move(schema), "examples", json::array({example})); }
 
-inline const json positive = between(1, INT64_MAX), not_empty = with(text, "minLength", 1), trace_id = matching("^[0-9a-f]{32}$");
+inline const json positive = between(1, INT64_MAX);
+inline const json not_empty = with(text, "minLength", 1);
+inline const json trace_id = matching("^[0-9a-f]{32}$");
 
 /// One member of an object, or several that have the same schema.
 struct members {

@@ -286,7 +286,8 @@ void add_events(json& document, const system_declaration& system, const server_s
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;
     const auto& name = c.resource->collection;
-    auto &events = paths["/" + name + "/{id}/events"], &trace = paths["/" + name + "/{id}/trace"];
+    auto& events = paths["/" + name + "/{id}/events"];
+    auto& trace = paths["/" + name + "/{id}/trace"];
     events["parameters"] = trace["parameters"] = json::array({parameter_ref("id")});
     events["get"] = stream_operation(name, "The events of one of /" + name, 404);
     trace["get"] = conditional({name, "What led to what, of one of /" + name, tree, {404}});

@@ -50,8 +50,10 @@ json health_schema() {
 }
 
 void add_supervision_schemas(json& all) {
-  const members strategy{"strategy", one_of({"one_for_one"})}, intensity{{"intensity", "periodMs", "restartsInPeriod"}, number};
-  const members children{"children", several("supervised")}, state{"state", one_of({"running", "restarting", "stopped"})};
+  const members strategy{"strategy", one_of({"one_for_one"})};
+  const members intensity{{"intensity", "periodMs", "restartsInPeriod"}, number};
+  const members children{"children", several("supervised")};
+  const members state{"state", one_of({"running", "restarting", "stopped"})};
   all["supervisionTree"] = object({{"name", text}, strategy, intensity, children});
   all["supervised"] = object({{"name", text}, state, {"restarts", number}, {"lifetime", one_of({"permanent"})}},
                              {strategy,
@@ -197,9 +199,14 @@ json operator_schemas() {
   all["wantedBackup"] = all["backup"] = open_object(
       {{"directory", described(not_empty, "A new or empty one; of an incremental backup, an earlier one.")}},
       {{"incremental", described(with(yes_or_no, "default", false), "Only what came since is added to the backup that is there.")}});
-  for (const auto add : {add_trace_schemas, add_supervision_schemas, add_context_schemas, add_waiting_schemas, add_cluster_schemas,
-                         add_fault_schemas, add_book_schemas, add_group_schemas})
-    add(all);
+  add_trace_schemas(all);
+  add_supervision_schemas(all);
+  add_context_schemas(all);
+  add_waiting_schemas(all);
+  add_cluster_schemas(all);
+  add_fault_schemas(all);
+  add_book_schemas(all);
+  add_group_schemas(all);
   return all;
 }
 
