@@ -1,4 +1,4 @@
-// What happens in the node, as it happens. Tabs of one browser share one connection: HTTP/1.1 has six for a whole site.
+// The events of the node, past and as they happen. Tabs of one browser share one connection: HTTP/1.1 has six for a whole site.
 //
 // The tab that holds the lock of a stream reads it, and tells the other tabs. When that tab goes, the next one gets the lock and reads on from
 // the place that it last heard of, so nothing is missed. Where a browser has no locks (plain http from another machine), each tab reads for

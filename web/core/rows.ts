@@ -1,4 +1,4 @@
-// Rows as the node lists them: in a plain array with numbers, or as HAL, where a row's number is in its link.
+// Reads and makes rows. The node lists them in a plain array with numbers, or as HAL, where a row's number is in its link.
 
 import { read, request, withQuery } from "./node";
 

@@ -1,4 +1,5 @@
 // Long lists, newest rows first: the newest page is kept up to date, older pages are read as somebody scrolls down to them.
+// Also a person's own rows, and rows as cards.
 
 import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";

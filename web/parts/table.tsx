@@ -42,7 +42,7 @@ interface Props<T> {
   readonly rows: readonly T[];
   readonly keyOf: (row: T, index: number) => Key;
   readonly columns: readonly Column<T>[];
-  /** Makes it Wide. */
+  /** Given: the table takes the focus under this name, and scrolls by the keyboard (Wide). */
   readonly label?: string;
 }
 

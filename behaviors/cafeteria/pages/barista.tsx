@@ -11,7 +11,7 @@ import type { components } from "./schema";
 import { say } from "./texts";
 import "./barista.css";
 
-const QUIET_MS = 1500; // however many come
+const QUIET_MS = 1500; // between two rings of the bell, however many drinks come
 
 const isBellOn = signal(globalThis.localStorage?.getItem("crema.bell") !== "off");
 const isBellAllowed = signal(false);

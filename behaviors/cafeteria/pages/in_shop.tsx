@@ -12,6 +12,7 @@ import type { PageProps } from "../../../web/pages";
 import { Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 
+// Currencies by their digits behind the point, where these are not two.
 // ISO 4217's own list. Intl tells how many digits people write, which is fewer for some (IQD) and may change with the browser's version.
 const notTwo: Readonly<Record<number, string>> = {
   0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",

@@ -8,6 +8,8 @@ import { prefix } from "../../core/site";
 import { fromMenu } from "../../welcome/first";
 import type { Bulkheads, Circuit, ContextState, CountedBooks, Fault, Spans } from "../answers";
 
+// ---- putting back
+
 interface Undo {
   readonly method: "POST" | "PATCH" | "DELETE";
   readonly path: string;
@@ -86,6 +88,8 @@ export class PutBack {
   }
 }
 
+// ---- the systems
+
 /** What a drill has to know of a system: which request begins the whole way, and which contexts take part in it. */
 export interface Subject {
   /** The collection whose rows customers make. */
@@ -124,6 +128,8 @@ function cancelOf({ canRemove, commands }: Collection) {
   const cancel = commands.find(({ status, fields }) => status && /cancel/i.test(status) && fields.length === 0);
   return cancel && { method: "PATCH" as const, body: { status: cancel.status } };
 }
+
+// ---- what is seen
 
 /** What is seen of a node while a drill runs. */
 export interface Facts {
@@ -204,6 +210,8 @@ async function timeOfRefusal(): Promise<number | undefined> {
     .sort((a, b) => a - b);
   return took[Math.floor(took.length / 2)];
 }
+
+// ---- the lab
 
 const LOOK_EVERY_MS = 700;
 const LONGEST_MS = 90_000; // a fault ends by then, also if nobody is left to heal it
@@ -358,7 +366,7 @@ export class Lab {
       }
       if (answer.status !== 503) return this.see({ failed: failed + 1 });
       this.see({ refused: refused + 1 });
-      return sleep(100); // who is refused thinks for a moment
+      return sleep(100); // a customer who is refused thinks for a moment
     }
   }
 

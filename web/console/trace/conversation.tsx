@@ -27,6 +27,8 @@ import {
 } from "./steps";
 import { say } from "./texts";
 
+// ---- the sequence diagram
+
 const COLUMN = 150;
 const LINE = 34;
 const HEAD = 34;
@@ -88,8 +90,9 @@ function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
   const width = participants.length * COLUMN;
   const height = HEAD + (lines.length + 0.5) * LINE;
   const first = steps[0]?.step;
-  const about = first && `: ${contextOf(first.aggregate)} ${numberOf(first.aggregate)}`;
-  const title = say("between") + (about ?? "");
+  const title = first
+    ? `${say("between")}: ${contextOf(first.aggregate)} ${numberOf(first.aggregate)}`
+    : say("between");
   return (
     <Wide label={say("between")}>
       <svg
@@ -139,6 +142,8 @@ function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
     </Wide>
   );
 }
+
+// ---- bars of time, and spans
 
 interface BarProps {
   readonly whole: Period;
@@ -217,6 +222,8 @@ export function SpanTable({ traceId }: { traceId: string }) {
     </Wide>
   );
 }
+
+// ---- steps
 
 // The events of one record have the places from its number on.
 function RecordedEvents({ step }: { step: Step }) {
