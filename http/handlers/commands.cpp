@@ -1,5 +1,5 @@
-// A request that changes something, there and back: which command it is, whether its sender may give it, under which conditions, and what
-// its outcome is answered with. Rows are read only for a condition, a permission, or to say why a condition was not met.
+// A request that changes something, there and back: which command it is, under which conditions, and what its outcome is answered with.
+// Rows are read only for a condition, a permission, or to say why a condition was not met.
 #include <xxhash.h>
 
 #include <algorithm>
@@ -199,22 +199,6 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   if (!r.if_match.empty())
     if (auto p = take_if_match(s.door, entry, r, command)) return p;
   return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s.door, entry, r, command);
-}
-
-// A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
-std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command) {
-  if (!c.who) return std::nullopt;
-  const auto& row = *entry.declared->row;
-  const auto& formats = s.door.system().formats;
-  for (const auto& v : entry.declared->verbs) {
-    if (v.command != &command.command.type() || (v.on == verb::create) != !command.id) continue;
-    const auto within = scope_of(*c.who, *entry.declared, name_of(v));
-    if (within.all) return std::nullopt;
-    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data(), formats)) return std::nullopt;
-    const auto present = command.id ? s.door.get(entry.ref, *command.id) : std::nullopt;
-    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data(), formats)) return std::nullopt;
-  }
-  return roles_do_not_allow();
 }
 
 // Makes the key this person's own: another one may use the same key for another request.

@@ -12,13 +12,6 @@ namespace crema::http {
 
 namespace {
 
-std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
-  const auto* const hidden = c.who ? unreadable_context(*c.who, s.door.system(), context) : nullptr;
-  if (hidden == nullptr) return std::nullopt;
-  return not_allowed("Your roles do not let you read all events of " + hidden->name +
-                     ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
-}
-
 struct place {
   std::string_view history;  // empty: whichever is served
   std::uint64_t offset = 0;

@@ -1,9 +1,8 @@
 // What answers the paths, by the file that it is in. Which path is whose: paths.cpp, and router.cpp for the collections. Before a handler
-// is called, the router has let the sender in. A row that the sender may not read is 404, so nobody learns that it is there.
+// is called, the router has let the sender in.
 #pragma once
 
 #include "behaviors/core/json.hpp"
-#include "http/access/scope.hpp"
 #include "http/handlers/router.hpp"
 
 namespace crema::http {
@@ -17,16 +16,26 @@ inline response not_found(const request& r, std::string detail = "There is no su
   return render(problem{problem_code::not_found, std::move(detail)}, r);
 }
 inline problem no_such_resource() { return {problem_code::not_found, "There is no such resource."}; }
-inline problem roles_do_not_allow() { return not_allowed("Your roles do not allow this."); }
 /// "2026-12-21T11:00:00.000Z"
 inline std::string utc_text(timestamp t) {
   auto text = to_iso_text(t);
   return text.replace(text.rfind('+'), std::string::npos, "Z");
 }
 
-// router.cpp
+// permissions.cpp
+/// Why nothing at a path with these traits is for the sender. Finds out who that is, and counts the request against its rate limit.
+std::optional<problem> let_in(const site& s, call& c, path_trait traits);
 /// Why this request may not look at the node itself; nothing: it may.
 std::optional<problem> refuse_operator(const site& s, const request& r);
+/// The row, if it is there for the sender.
+std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
+bool may_read_all(const call& c, const resource_entry& entry);
+bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
+/// `by`: the finder that is asked; nullptr: all rows are.
+std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
+/// `context`: whose events are asked for; nothing: those of all.
+std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context);
+std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command);
 
 // paths.cpp
 std::span<const fixed_path> fixed_paths() noexcept;
@@ -43,8 +52,6 @@ std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t d
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry);
 action read_item(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry);
-bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
-bool may_read_all(const call& c, const resource_entry& entry);
 
 // events.cpp
 action answer_events(const site& s, const call_ptr& c);

@@ -1,4 +1,4 @@
-// Reading collections: pages, single rows and finders, and who may read which rows.
+// Reading collections: pages, single rows and finders.
 #include <algorithm>
 
 #include "behaviors/core/json.hpp"
@@ -10,42 +10,6 @@
 namespace crema::http {
 
 namespace {
-
-scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
-
-// The row, if it is there for the sender.
-std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
-  const auto within = read_scope(c, entry);
-  if (within.nothing()) return std::nullopt;
-  auto row = c.r.fetched ? *c.r.fetched : s.door.get(entry.ref, id);
-  if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data(), s.door.system().formats))
-    return std::nullopt;
-  return row;
-}
-
-// `by`: the finder that is asked; nullptr: all rows are.
-std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
-  const auto within = read_scope(c, entry);
-  if (within.all) return std::nullopt;
-  if (within.nothing()) return roles_do_not_allow();
-  const auto& row = *entry.declared->row;
-  const auto asks_for_own = [&](std::size_t at) {
-    const auto* const asked = c.target.parameter(row.fields[at].name);
-    const auto value = asked == nullptr ? result<scalar>(rejection::not_found({})) : from_text(row.fields[at], *asked);
-    std::string text;
-    const auto own = own_value(*c.who, row.fields[at], text);
-    return value && own && s.door.system().formats.same(row.fields[at], *value, *own);
-  };
-  if (by != nullptr && !by->up_to)
-    for (const auto at : within.own)
-      if (std::find(by->fields.begin(), by->fields.end(), at) != by->fields.end() && asks_for_own(at)) return std::nullopt;
-  const auto own = within.own.front();
-  const auto& finders = entry.declared->finders;
-  const bool can_search = std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && std::ranges::count(f.fields, own) > 0; });
-  const auto search =
-      can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
-  return not_allowed("You may read only what is yours: " + search + "ask for one by its number.");
-}
 
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
@@ -179,12 +143,6 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 }
 
 }  // namespace
-
-bool may_read_all(const call& c, const resource_entry& entry) { return read_scope(c, entry).all; }
-
-bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
-  return may_read_all(c, entry) || visible_row(s, c, entry, id);
-}
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
   if (const auto refused = refuse_reading(s, *c, entry, nullptr)) return render(*refused, c->r);

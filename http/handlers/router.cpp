@@ -18,27 +18,6 @@ bool is_plain_prefix(std::string_view prefix) {
 
 response options_of_server() { return {200, {}, {}, allow_lines("GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE")}; }
 
-// Finds out who sends the request, and counts it against the rate limit of that person's roles.
-std::optional<problem> identify(const site& s, call& c) {
-  auto admitted = s.people.admit(c.r);
-  if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
-  c.who = std::get<person_ptr>(std::move(admitted));
-  c.client = client_of(*c.who, token_of(c.r));
-  const auto verdict = s.role_limits.take(*c.who, c.client, c.r.ticks_ms);
-  return verdict ? refuse_over_limit(*verdict, c.limits) : std::nullopt;
-}
-
-// Why nothing at a path with these traits is for the sender.
-std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
-  if (!s.people.asks() || c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
-  const bool is_operation = has(traits, path_trait::is_operation);
-  if (is_operation && s.people.management.knows(c.r)) return std::nullopt;
-  if (auto refused = identify(s, c)) return refused;
-  if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
-  if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
-  return not_allowed("Only an operator may look here.");
-}
-
 action answer_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   if (c->size() == 1) {
@@ -89,11 +68,6 @@ action route(const site& s, const request& r) {
   todo.limits = std::move(c->limits);
   todo.client = c->client;
   return todo;
-}
-
-std::optional<problem> refuse_operator(const site& s, const request& r) {
-  call c{r, {}, 0};
-  return let_in(s, c, path_trait::is_operation);
 }
 
 site::site(const server_settings& its_settings, const mounted& m, doorkeeper& its_people, route_id its_first_route)

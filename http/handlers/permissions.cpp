@@ -1,0 +1,105 @@
+// Who may do what: every rule by which a sender's roles decide on a path, a row, events or a command. The router calls let_in() before any
+// handler; handlers call the others before they show or change anything. A row that the sender may not read is 404, so nobody learns that
+// it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
+#include <algorithm>
+
+#include "http/access/scope.hpp"
+#include "http/handlers/handlers.hpp"
+
+namespace crema::http {
+
+namespace {
+
+problem roles_do_not_allow() { return not_allowed("Your roles do not allow this."); }
+
+scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
+
+// Finds out who sends the request, and counts it against the rate limit of that person's roles.
+std::optional<problem> identify(const site& s, call& c) {
+  auto admitted = s.people.admit(c.r);
+  if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
+  c.who = std::get<person_ptr>(std::move(admitted));
+  c.client = client_of(*c.who, token_of(c.r));
+  const auto verdict = s.role_limits.take(*c.who, c.client, c.r.ticks_ms);
+  return verdict ? refuse_over_limit(*verdict, c.limits) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
+  if (!s.people.asks() || c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
+  const bool is_operation = has(traits, path_trait::is_operation);
+  if (is_operation && s.people.management.knows(c.r)) return std::nullopt;
+  if (auto refused = identify(s, c)) return refused;
+  if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
+  if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
+  return not_allowed("Only an operator may look here.");
+}
+
+std::optional<problem> refuse_operator(const site& s, const request& r) {
+  call c{r, {}, 0};
+  return let_in(s, c, path_trait::is_operation);
+}
+
+std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
+  const auto within = read_scope(c, entry);
+  if (within.nothing()) return std::nullopt;
+  auto row = c.r.fetched ? *c.r.fetched : s.door.get(entry.ref, id);
+  if (row && !within.all && !in_scope(within, *c.who, *entry.declared->row, row->row.type(), row->row.data(), s.door.system().formats))
+    return std::nullopt;
+  return row;
+}
+
+bool may_read_all(const call& c, const resource_entry& entry) { return read_scope(c, entry).all; }
+
+bool may_read(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
+  return may_read_all(c, entry) || visible_row(s, c, entry, id);
+}
+
+std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by) {
+  const auto within = read_scope(c, entry);
+  if (within.all) return std::nullopt;
+  if (within.nothing()) return roles_do_not_allow();
+  const auto& row = *entry.declared->row;
+  const auto asks_for_own = [&](std::size_t at) {
+    const auto* const asked = c.target.parameter(row.fields[at].name);
+    const auto value = asked == nullptr ? result<scalar>(rejection::not_found({})) : from_text(row.fields[at], *asked);
+    std::string text;
+    const auto own = own_value(*c.who, row.fields[at], text);
+    return value && own && s.door.system().formats.same(row.fields[at], *value, *own);
+  };
+  if (by != nullptr && !by->up_to)
+    for (const auto at : within.own)
+      if (std::find(by->fields.begin(), by->fields.end(), at) != by->fields.end() && asks_for_own(at)) return std::nullopt;
+  const auto own = within.own.front();
+  const auto& finders = entry.declared->finders;
+  const bool can_search = std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && std::ranges::count(f.fields, own) > 0; });
+  const auto search =
+      can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
+  return not_allowed("You may read only what is yours: " + search + "ask for one by its number.");
+}
+
+std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
+  const auto* const hidden = c.who ? unreadable_context(*c.who, s.door.system(), context) : nullptr;
+  if (hidden == nullptr) return std::nullopt;
+  return not_allowed("Your roles do not let you read all events of " + hidden->name +
+                     ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
+}
+
+// A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
+std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command) {
+  if (!c.who) return std::nullopt;
+  const auto& row = *entry.declared->row;
+  const auto& formats = s.door.system().formats;
+  for (const auto& v : entry.declared->verbs) {
+    if (v.command != &command.command.type() || (v.on == verb::create) != !command.id) continue;
+    const auto within = scope_of(*c.who, *entry.declared, name_of(v));
+    if (within.all) return std::nullopt;
+    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data(), formats)) return std::nullopt;
+    const auto present = command.id ? s.door.get(entry.ref, *command.id) : std::nullopt;
+    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data(), formats)) return std::nullopt;
+  }
+  return roles_do_not_allow();
+}
+
+}  // namespace crema::http
