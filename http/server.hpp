@@ -1,4 +1,4 @@
-// The HTTP front door of one or several systems: listener, sessions and routers behind one handle. Start here.
+// The HTTP front door of one or several systems: listener, sessions and router behind one handle. Start here.
 //
 // A listener takes connections, a session (http/connection/session.hpp) reads, answers and times one connection on the thread that it is
 // given, the router (http/handlers/router.hpp) turns a request into an answer, an ask or a stream. No io thread ever waits for anything.

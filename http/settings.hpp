@@ -24,7 +24,7 @@ struct server_settings {
   // ---- TLS; without a certificate the door is in plain text
   std::string certificate_file, key_file;  ///< PEM
   std::string ocsp_file;                   ///< DER; what the authority says of the certificate. Empty: clients ask it themselves
-  std::string client_authority_file;       ///< PEM; who has no certificate of this authority is not let in. Empty: anybody is
+  std::string client_authority_file;       ///< PEM; a client without a certificate of this authority is refused. Empty: none is
   std::uint32_t hsts_s = 0;                ///< for how long browsers shall come by https only; 0: they are not told
 
   // ---- who may come; docs/access.md

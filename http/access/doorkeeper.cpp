@@ -13,11 +13,6 @@ namespace crema::http {
 
 namespace {
 
-std::variant<person_ptr, problem> admitted(identity::verdict v) {
-  if (v.who) return std::move(v.who);
-  return unauthorized(std::move(v.refused), " error=\"invalid_token\"");
-}
-
 // `lasts_s`: nothing: as long as the browser runs.
 std::optional<std::string> cookie_line(std::string_view name, std::string_view value, std::string_view path, std::string_view same_site,
                                        std::optional<std::int64_t> lasts_s) {
@@ -43,10 +38,10 @@ bool is_from_foreign_page(const request& r) {
   return !r.origin.empty() && !equal_ignoring_case(authority_in(r.origin), authority_in(base_url(r, {})));
 }
 
-constexpr std::string_view methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
-constexpr std::string_view request_headers =
+constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
+constexpr std::string_view cors_request_headers =
     "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate";
-constexpr std::string_view answer_headers =
+constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, RateLimit-Limit, "
     "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent";
 
@@ -79,7 +74,116 @@ problem forbidden(std::string_view why) {
   return not_allowed("Without http.managementToken only a program on this machine may manage the node, and " + std::string(why) + ".");
 }
 
+std::variant<person_ptr, problem> admitted(identity::verdict v) {
+  if (v.who) return std::move(v.who);
+  return unauthorized(std::move(v.refused), " error=\"invalid_token\"");
+}
+
 }  // namespace
+
+std::string_view cookie_value(const request& r, std::string_view name) noexcept {
+  for (std::string_view rest = r.cookie; !rest.empty();) {
+    const auto end = std::min(rest.find(';'), rest.size());
+    const auto pair = trimmed(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) return pair.substr(name.size() + 1);
+  }
+  return {};
+}
+
+std::string_view bearer_token(const request& r) noexcept {
+  constexpr std::string_view scheme = "Bearer ";
+  const std::string_view header = r.authorization;
+  const bool has_scheme = header.size() > scheme.size() && equal_ignoring_case(header.substr(0, scheme.size()), scheme);
+  return has_scheme ? trimmed(header.substr(scheme.size())) : std::string_view();
+}
+
+std::string_view token_of(const request& r) noexcept {
+  const auto sent = bearer_token(r);
+  return sent.empty() ? cookie_value(r, session_cookie) : sent;
+}
+
+bool tries_to_prove(const request& r) noexcept {
+  const auto path = r.path();
+  return !r.authorization.empty() || !token_of(r).empty() || path.ends_with("/session") || path.ends_with("/session/callback");
+}
+
+std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
+  return cookie_line(session_cookie, token, path, "Strict", {});
+}
+
+std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
+
+std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s) {
+  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lasts_s);
+}
+
+std::optional<problem> check_csrf(const request& r) {
+  if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
+  if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
+  if (r.crema_page == "1") return std::nullopt;
+  return not_allowed("A page that changes something sends the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
+}
+
+cross_origin::cross_origin(const server_settings& settings)
+    : settings_(settings), any_(std::ranges::count(settings.cors_origins, "*") > 0) {}
+
+bool cross_origin::allows(std::string_view origin) const noexcept {
+  if (origin.empty()) return false;
+  return any_ || std::ranges::any_of(settings_.cors_origins, [&](const auto& listed) { return equal_ignoring_case(listed, origin); });
+}
+
+std::optional<response> cross_origin::preflight(const request& r) const {
+  if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
+  response answer{204};
+  answer.header("Access-Control-Allow-Methods", cors_methods);
+  answer.header("Access-Control-Allow-Headers", cors_request_headers);
+  answer.header("Access-Control-Max-Age", std::to_string(settings_.cors_max_age_s));
+  return answer;
+}
+
+void cross_origin::append_lines(std::string& head, const request& r) const {
+  if (settings_.cors_origins.empty()) return;
+  if (!any_) append_header(head, "Vary", "Origin");  // also where there was none: a cache must not give that answer to a page
+  if (!allows(r.origin)) return;
+  append_header(head, "Access-Control-Allow-Origin", any_ ? "*" : r.origin);
+  if (settings_.cors_credentials && !any_) append_header(head, "Access-Control-Allow-Credentials", "true");
+  append_header(head, "Access-Control-Expose-Headers", cors_answer_headers);
+}
+
+std::optional<problem> refuse_form(const request& r) {
+  if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
+  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
+}
+
+void management_guard::set_token(std::string token) {
+  auto next = std::make_shared<const std::string>(std::move(token));
+  const std::lock_guard lock(mutex_);
+  token_.swap(next);
+}
+
+std::shared_ptr<const std::string> management_guard::token() const {
+  const std::lock_guard lock(mutex_);
+  return token_;
+}
+
+bool management_guard::knows(const request& r) const {
+  const auto required = token();
+  return !required->empty() && brings(r, *required);
+}
+
+std::optional<problem> management_guard::refuse(const request& r) const {
+  if (r.from_node) return std::nullopt;
+  if (const auto required = token(); !required->empty()) {
+    if (brings(r, *required)) return std::nullopt;
+    return unauthorized("A valid bearer token is needed.");
+  }
+  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another one");
+  if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
+  if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
+  if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
+  return std::nullopt;
+}
 
 doorkeeper::doorkeeper(const server_settings& s, issuer_link link)
     : management(s.management_token),
@@ -137,110 +241,6 @@ std::string doorkeeper::name_of_caller(const request& r) const {
   const auto admitted = admit(r);
   const auto* const who = std::get_if<person_ptr>(&admitted);
   return who == nullptr || *who == nullptr ? std::string() : identity::name_of(**who);
-}
-
-std::string_view cookie_value(const request& r, std::string_view name) noexcept {
-  for (std::string_view rest = r.cookie; !rest.empty();) {
-    const auto end = std::min(rest.find(';'), rest.size());
-    const auto pair = trimmed(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) return pair.substr(name.size() + 1);
-  }
-  return {};
-}
-
-std::string_view bearer_token(const request& r) noexcept {
-  constexpr std::string_view scheme = "Bearer ";
-  const std::string_view header = r.authorization;
-  const bool has_scheme = header.size() > scheme.size() && equal_ignoring_case(header.substr(0, scheme.size()), scheme);
-  return has_scheme ? trimmed(header.substr(scheme.size())) : std::string_view();
-}
-
-std::string_view token_of(const request& r) noexcept {
-  const auto sent = bearer_token(r);
-  return sent.empty() ? cookie_value(r, session_cookie) : sent;
-}
-
-bool tries_to_prove(const request& r) noexcept {
-  const auto path = r.path();
-  return !r.authorization.empty() || !token_of(r).empty() || path.ends_with("/session") || path.ends_with("/session/callback");
-}
-
-std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
-  return cookie_line(session_cookie, token, path, "Strict", {});
-}
-
-std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
-
-std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s) {
-  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lasts_s);
-}
-
-std::optional<problem> check_csrf(const request& r) {
-  if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
-  if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
-  if (r.crema_page == "1") return std::nullopt;
-  return not_allowed("A page that changes something sends the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
-}
-
-cross_origin::cross_origin(const server_settings& settings)
-    : settings_(settings), any_(std::ranges::count(settings.cors_origins, "*") > 0) {}
-
-bool cross_origin::allows(std::string_view origin) const noexcept {
-  if (origin.empty()) return false;
-  return any_ || std::ranges::any_of(settings_.cors_origins, [&](const auto& listed) { return equal_ignoring_case(listed, origin); });
-}
-
-std::optional<response> cross_origin::preflight(const request& r) const {
-  if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
-  response answer{204};
-  answer.header("Access-Control-Allow-Methods", methods);
-  answer.header("Access-Control-Allow-Headers", request_headers);
-  answer.header("Access-Control-Max-Age", std::to_string(settings_.cors_max_age_s));
-  return answer;
-}
-
-void cross_origin::append_lines(std::string& head, const request& r) const {
-  if (settings_.cors_origins.empty()) return;
-  if (!any_) append_header(head, "Vary", "Origin");  // also where there was none: a cache must not give that answer to a page
-  if (!allows(r.origin)) return;
-  append_header(head, "Access-Control-Allow-Origin", any_ ? "*" : r.origin);
-  if (settings_.cors_credentials && !any_) append_header(head, "Access-Control-Allow-Credentials", "true");
-  append_header(head, "Access-Control-Expose-Headers", answer_headers);
-}
-
-void management_guard::set_token(std::string token) {
-  auto next = std::make_shared<const std::string>(std::move(token));
-  const std::lock_guard lock(mutex_);
-  token_.swap(next);
-}
-
-std::shared_ptr<const std::string> management_guard::token() const {
-  const std::lock_guard lock(mutex_);
-  return token_;
-}
-
-bool management_guard::knows(const request& r) const {
-  const auto required = token();
-  return !required->empty() && brings(r, *required);
-}
-
-std::optional<problem> management_guard::refuse(const request& r) const {
-  if (r.from_node) return std::nullopt;
-  if (const auto required = token(); !required->empty()) {
-    if (brings(r, *required)) return std::nullopt;
-    return unauthorized("A valid bearer token is needed.");
-  }
-  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another one");
-  if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
-  if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
-  if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
-  return std::nullopt;
-}
-
-std::optional<problem> refuse_form(const request& r) {
-  if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
-  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
 }
 
 }  // namespace crema::http

@@ -300,8 +300,12 @@ void session::await_linearizable() {
     });
     return at_->door.fetch(named->of, named->id, std::move(take_row));
   }
-  auto go = back_on_loop([this](const std::optional<rejection>& why) { why ? answer_waiting(render(*why, request_)) : route_reader(); });
-  named ? at_->door.await_linearizable_of(named->id, std::move(go)) : at_->door.await_linearizable(std::move(go));
+  auto go = back_on_loop([this](const std::optional<rejection>& why) {
+    if (why) return answer_waiting(render(*why, request_));
+    route_reader();
+  });
+  if (named) return at_->door.await_linearizable_of(named->id, std::move(go));
+  at_->door.await_linearizable(std::move(go));
 }
 
 // Of a request whose handler may read rows.
@@ -424,6 +428,7 @@ void session::send(response r, framing f) {
   status_ = r.status;
   signed_in_or_out_ = std::move(r.signed_in_or_out);
   engine_->recorder.record_span({request_, at_, route_, started_, status_}, caller_span_);
+  // While the server drains, a request that has arrived behind this one still gets its answer.
   closing_ = r.close || !keep_alive_ || (engine_->draining() && buffer_.size() == 0 && !socket_.has_input());
   head_.clear();
   append_head(r, f);
@@ -510,7 +515,7 @@ void session::hard_close() {
   timer_.cancel();
 }
 
-// Many idle connections must not keep others out.
+// How long the connection may be idle from now on. Many idle connections must not keep others out.
 std::uint32_t session::idle_ms_max() const noexcept {
   const auto& settings = engine_->settings;
   if (engine_->draining()) return settings.drain_idle_ms;
@@ -530,7 +535,8 @@ void session::arm(steady::time_point at) {
   timer_.async_wait([self = shared_from_this(), turn = ++timer_turn_](const error_code&) {
     if (turn != self->timer_turn_ || self->phase_ == phase::closed) return;
     self->armed_ = false;
-    steady::now() < self->deadline_ ? self->arm(self->deadline_) : self->expired();
+    if (steady::now() < self->deadline_) return self->arm(self->deadline_);
+    self->expired();
   });
 }
 

@@ -71,7 +71,8 @@ class session : public std::enable_shared_from_this<session> {
     } catch (const std::exception& e) { return failed(e); }
   }
   /// A callback for any thread, which calls `then` with its argument on the loop; not where it comes too late, as the client was told that
-  /// the outcome is unknown. It holds the session weakly: the runtime may keep it for longer than this server exists.
+  /// the outcome is unknown. It holds the session weakly: the runtime may keep it for longer than this server exists. `then` runs
+  /// only while the session is held, so it may capture `this`. Make it after begin_waiting(), which begins the turn that it belongs to.
   template <class Then>
   auto back_on_loop(Then then) {
     return [weak = weak_from_this(), turn = turn_, then](auto outcome) {
@@ -81,7 +82,8 @@ class session : public std::enable_shared_from_this<session> {
         });
     };
   }
-  /// Runs `work` in the pool, and `then` with its result on the loop, unless the session has gone on meanwhile. Holds the session.
+  /// Runs `work` in the pool, and `then` with its result on the loop, unless the session has gone on meanwhile. Holds the session, so both
+  /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
   template <class Work, class Then>
   void off_loop(net::thread_pool& pool, Work work, Then then) {
     net::post(pool, [self = shared_from_this(), turn = turn_, during = phase_, work = std::move(work), then]() mutable {

@@ -193,8 +193,10 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   if (wanted == verb::remove) {
     const auto& type = *entry.find(verb::remove)->command;
     command.command = value(type, type.make());
+    if (auto refused = take_idempotency_key(r, json::object(), command)) return refused;
+  } else if (auto p = take_body(s, entry, r, command)) {
+    return p;
   }
-  if (auto p = wanted == verb::remove ? take_idempotency_key(r, json::object(), command) : take_body(s, entry, r, command)) return p;
   if (!command.id) return std::nullopt;
   if (!r.if_match.empty())
     if (auto p = take_if_match(s.door, entry, r, command)) return p;

@@ -12,6 +12,8 @@ namespace crema::http {
 
 namespace {
 
+using nlohmann::json;
+
 struct place {
   std::string_view history;  // empty: whichever is served
   std::uint64_t offset = 0;
@@ -90,8 +92,6 @@ std::optional<problem> read_filters(const system_declaration& system, const uri&
   }
   return std::nullopt;
 }
-
-using nlohmann::json;
 
 constexpr const char* name_expected = "a name of 1 to 255 bytes of UTF-8 without control characters is expected.";
 

@@ -69,48 +69,6 @@ json health_components(const site& s, const request& r) {
   return components;
 }
 
-// What is not known is null, as JSON has no other word for it.
-json series_of(const history::shown& h) {
-  constexpr double kept_digits = 1000;
-  json series = json::object();
-  for (std::size_t i = 0; i < history::names.size(); ++i) {
-    auto& values = series[std::string(history::names[i])] = json::array();
-    for (const auto& p : h.points) values.push_back(std::round(p[i] * kept_digits) / kept_digits);
-  }
-  return series;
-}
-
-action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (front_door::*waiting)(std::optional<std::uint16_t>) const) {
-  std::optional<std::uint16_t> context;
-  if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, waiting, context] { return json_document((s.door.*waiting)(context)); }};
-}
-
-std::optional<node_change> change_named(std::string_view name) {
-  if (name == "drain") return node_change::drain;
-  if (name == "add") return node_change::add;
-  return name == "lead" ? std::optional(node_change::lead) : std::nullopt;
-}
-
-// An operation of the front door, which says why it was not done. `answer`: the response where it was.
-template <typename Start>
-operation_plan operate(Start start, response answer) {
-  return {[start = std::move(start), answer = std::move(answer)](std::function<void(make_response)> done) {
-    start([answer, done = std::move(done)](std::optional<rejection> refused) {
-      done([answer, refused = std::move(refused)](const request& r) { return refused ? render(*refused, r) : answer; });
-    });
-  }};
-}
-
-response add_fault(const site& s, const request& r) {
-  auto parsed = parse_body(r, s.settings.json_depth_max);
-  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
-  const auto added = s.door.add_fault(std::get<json>(parsed));
-  if (!added) return render(added.why(), r);
-  auto answer = json_response(201, dump_json(*added));
-  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + dump_json(added->at("id"))));
-}
-
 action answer_health(const site& s, const call_ptr& c) {
   const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
   bool up = (readiness || s.door.live()) && (liveness || s.ready());
@@ -152,6 +110,12 @@ action answer_cluster(const site& s, const call_ptr& c) {
   return document.is_null() ? not_found(c->r, "This node stands alone; cluster.node makes it one of several.") : json_document(document);
 }
 
+action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (front_door::*waiting)(std::optional<std::uint16_t>) const) {
+  std::optional<std::uint16_t> context;
+  if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
+  return background_plan{[&s, waiting, context] { return json_document((s.door.*waiting)(context)); }};
+}
+
 action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::holds); }
 action answer_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::outbox); }
 
@@ -161,6 +125,17 @@ action answer_traces(const site& s, const call_ptr& c) {
   if (c->size() > 2 && !is_trace_id) return show_spans({}, c->r);
   if (s.door.others() != nullptr && !c->r.from_node) return ask_all_for_spans(s.door, c->r, trace_id);
   return show_spans(s.door.traces(trace_id), c->r);
+}
+
+// What is not known is null, as JSON has no other word for it.
+json series_of(const history::shown& h) {
+  constexpr double kept_digits = 1000;
+  json series = json::object();
+  for (std::size_t i = 0; i < history::names.size(); ++i) {
+    auto& values = series[std::string(history::names[i])] = json::array();
+    for (const auto& p : h.points) values.push_back(std::round(p[i] * kept_digits) / kept_digits);
+  }
+  return series;
 }
 
 action answer_figures(const site& s, const call_ptr& c) {
@@ -174,6 +149,16 @@ action answer_figures(const site& s, const call_ptr& c) {
   }};
 }
 
+// An operation of the front door, which says why it was not done. `answer`: the response where it was.
+template <typename Start>
+operation_plan operate(Start start, response answer) {
+  return {[start = std::move(start), answer = std::move(answer)](std::function<void(make_response)> done) {
+    start([answer, done = std::move(done)](std::optional<rejection> refused) {
+      done([answer, refused = std::move(refused)](const request& r) { return refused ? render(*refused, r) : answer; });
+    });
+  }};
+}
+
 action switch_context(const site& s, const call_ptr& c) {
   const auto &name = (*c)[2], &what = (*c)[3];
   const bool running = what == "start";
@@ -181,6 +166,12 @@ action switch_context(const site& s, const call_ptr& c) {
   if (s.door.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
   return operate([&s, name, running](auto done) { s.door.switch_context(name, running, std::move(done)); },
                  json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
+}
+
+std::optional<node_change> change_named(std::string_view name) {
+  if (name == "drain") return node_change::drain;
+  if (name == "add") return node_change::add;
+  return name == "lead" ? std::optional(node_change::lead) : std::nullopt;
 }
 
 action change_node(const site& s, const call_ptr& c) {
@@ -208,6 +199,15 @@ action start_backup(const site& s, const call_ptr& c) {
   const backup_request wanted{directory, incremental.get<bool>()};
   return operate([&s, wanted](auto done) { s.door.backup(wanted, std::move(done)); },
                  json_document({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
+}
+
+response add_fault(const site& s, const request& r) {
+  auto parsed = parse_body(r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
+  const auto added = s.door.add_fault(std::get<json>(parsed));
+  if (!added) return render(added.why(), r);
+  auto answer = json_response(201, dump_json(*added));
+  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + dump_json(added->at("id"))));
 }
 
 action answer_faults(const site& s, const call_ptr& c) {
@@ -307,12 +307,14 @@ constexpr std::array all{
 std::span<const fixed_path> fixed_paths() noexcept { return rows::all; }
 
 response describe_problems(const request& r, const std::string* slug) {
-  std::string text;
-  for (const auto& kind : problem_kinds()) {
-    if (slug == nullptr) text.append("/problems/").append(kind.slug).append("\n");
-    if (slug != nullptr && *slug == kind.slug) text = explanation(kind);
+  const auto known = problem_kinds();
+  if (slug != nullptr) {
+    const auto kind = std::ranges::find(known, std::string_view(*slug), &problem_kind::slug);
+    return kind == known.end() ? not_found(r, "There is no such kind of problem.") : response{200, content::text, explanation(*kind)};
   }
-  return text.empty() ? not_found(r, "There is no such kind of problem.") : response{200, content::text, std::move(text)};
+  std::string list;
+  for (const auto& kind : known) list.append("/problems/").append(kind.slug).append("\n");
+  return {200, content::text, std::move(list)};
 }
 
 }  // namespace crema::http

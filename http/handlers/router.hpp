@@ -139,6 +139,7 @@ struct call {
 };
 using call_ptr = std::shared_ptr<const call>;
 
+/// Lets the sender in, and has the handler of the path say what is to be done.
 action route(const site& s, const request& r);
 /// What became of a command (commands.cpp).
 response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);

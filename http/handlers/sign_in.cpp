@@ -8,6 +8,7 @@ namespace crema::http {
 
 namespace {
 
+using identity::sign_in_attempt;
 using nlohmann::json;
 
 // The name that people use, if the token has one.
@@ -82,8 +83,6 @@ response sign_out(const site& s, const request& r) {
   s.people.sign_out(token, r.now);
   return answer;
 }
-
-using identity::sign_in_attempt;
 
 constexpr std::string_view callback = "/session/callback";
 

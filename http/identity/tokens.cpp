@@ -111,7 +111,7 @@ bool is_signed_by(const cjose_jwk_t* key, const std::string& token) {
   return jws && cjose_jws_verify(jws.get(), key, &ignored);
 }
 
-constexpr std::size_t secret_digits = 64;
+constexpr std::size_t secret_digits = 64;  // of random_secret()
 
 // As URLs have it (RFC 4648, 5).
 std::string to_base64url(std::string_view bytes) {

@@ -19,8 +19,8 @@ void append_feed_entry(std::string& out, const front_door& door, const stored_ev
 /// "0123456789abcdef-17": an offset behind its history.
 std::string place_of(const front_door& door, std::uint64_t offset);
 
-/// An SSE event "reset": why the follower's place is lost, and which history there is. The browser's last id stays, so that who does not
-/// listen to it is told again and does not take old events for new ones.
+/// An SSE event "reset": why the follower's place is lost, and which history there is. The browser's last id stays, so that a page that
+/// does not listen to it is told again and does not take old events for new ones.
 void append_feed_reset(std::string& out, const front_door& door, const std::string& why);
 
 }  // namespace crema::http

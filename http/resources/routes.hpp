@@ -28,7 +28,7 @@ enum class path_trait : std::uint16_t {
   for_everybody = 1,   ///< says nothing of anybody: links, schemas, probes
   is_document = 2,     ///< holds nobody's data, so anybody may keep the answer
   no_store = 4,        ///< nobody may
-  is_operation = 8,    ///< for operators: kept by nobody, leaves no span, and each change is audited
+  is_operation = 8,    ///< for operators: no-store, leaves no span, and each change is audited
   is_management = 16,  ///< behind http.managementToken where nobody is asked for an identity
   for_managers = 32,   ///< of an operation: they may look, too
   by_leader = 64,      ///< it shows or changes actors, which only the leader of a cluster has

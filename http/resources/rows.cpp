@@ -79,8 +79,12 @@ std::string page_body(const resource_entry& entry, std::string_view base, std::s
   }
   out.append("]},\"_links\":{");
   append_link(out, "self", self);
-  for (const auto& l : page_links(url, query_without_page(query), p, found.total)) append_link(out += ',', l.name, l.href);
-  for (const auto& l : more) append_link(out += ',', l.name, l.href);
+  auto links = page_links(url, query_without_page(query), p, found.total);
+  links.insert(links.end(), more.begin(), more.end());
+  for (const auto& l : links) {
+    out += ',';
+    append_link(out, l.name, l.href);
+  }
   out.append("},");
   append_page_member(out, p, found.total);
   return out.append("}");

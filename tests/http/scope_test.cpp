@@ -1,4 +1,4 @@
-// How far somebody reaches into a collection.
+// The scope of a person in a collection.
 #include "http/access/scope.hpp"
 
 #include <catch2/catch.hpp>
@@ -29,7 +29,7 @@ bool reads(const identity::person& who, const std::string& phone_number) {
 
 }  // namespace
 
-TEST_CASE("reach: a role does what it is granted, and a manager everything") {
+TEST_CASE("scope: a role does what it is granted, and a manager everything") {
   CHECK(scope_of(somebody({"barista"}), cups(), "read").all);
   CHECK(scope_of(somebody({"barista"}), cups(), "create").nothing());
   CHECK(scope_of(somebody({"manager"}), cups(), "create").all);
@@ -37,7 +37,7 @@ TEST_CASE("reach: a role does what it is granted, and a manager everything") {
   CHECK(scope_of(somebody({"customer", "barista"}), cups(), "read").all);
 }
 
-TEST_CASE("reach: what is somebody's own is told by the claim that is called like the field") {
+TEST_CASE("scope: what is somebody's own is told by the claim that is called like the field") {
   CHECK(reads(somebody({"customer"}, {{"phoneNumber", "010"}}), "010"));
   CHECK_FALSE(reads(somebody({"customer"}, {{"phoneNumber", "010"}}), "011"));
   CHECK_FALSE(reads(somebody({"customer"}, {{"phone", "010"}}), "010"));
@@ -46,7 +46,7 @@ TEST_CASE("reach: what is somebody's own is told by the claim that is called lik
   CHECK_FALSE(reads(somebody({}, {{"phoneNumber", "010"}}), "010"));
 }
 
-TEST_CASE("reach: a command is somebody's own by the field of the same name, and without it nobody's") {
+TEST_CASE("scope: a command is somebody's own by the field of the same name, and without it nobody's") {
   const auto r = cups();
   const auto who = somebody({"customer"}, {{"phoneNumber", "010"}});
   const auto within = scope_of(who, r, "create");
