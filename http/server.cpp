@@ -3,15 +3,25 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <exception>
 #include <future>
+#include <mutex>
 #include <random>
 #include <stdexcept>
 #include <system_error>
+#include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "http/access/doorkeeper.hpp"
+#include "http/access/limits.hpp"
+#include "http/connection/request_telemetry.hpp"
 #include "http/connection/session.hpp"
+#include "http/connection/transport.hpp"
+#include "http/identity/audit_log.hpp"
+#include "http/message/problem.hpp"
 
 namespace crema::http {
 

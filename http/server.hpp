@@ -11,10 +11,14 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
+#include "http/access/issuer.hpp"
 #include "http/handlers/router.hpp"
+#include "http/settings.hpp"
 
 namespace crema::http {
 

@@ -2,15 +2,18 @@
 // do (session cookie, CSRF check, CORS). docs/access.md. Any thread.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 
 #include "http/access/issuer.hpp"
 #include "http/identity/machines.hpp"
+#include "http/identity/person.hpp"
 #include "http/identity/tokens.hpp"
 #include "http/message/problem.hpp"
 #include "http/settings.hpp"

@@ -1,7 +1,9 @@
 // The scope of a person in a collection: which rows it covers, by the grants of its declaration. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 

@@ -13,15 +13,28 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/thread_pool.hpp>
+#include <chrono>
+#include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <thread>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "behaviors/core/front_door.hpp"
+#include "http/access/doorkeeper.hpp"
+#include "http/access/issuer.hpp"
+#include "http/access/limits.hpp"
 #include "http/connection/request_telemetry.hpp"
+#include "http/handlers/router.hpp"
+#include "http/identity/audit_log.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/settings.hpp"
 
 namespace crema::http {
 

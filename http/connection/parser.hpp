@@ -3,6 +3,7 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/version.hpp>
+#include <cstdint>
 #include <optional>
 
 #include "http/message/message.hpp"

@@ -2,11 +2,21 @@
 // metrics are made on first use, and touched without a lock afterwards.
 #pragma once
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
 
 #include "base/telemetry/metrics.hpp"
 #include "http/handlers/router.hpp"
 #include "http/identity/audit_log.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/resources/routes.hpp"
+#include "http/settings.hpp"
 
 namespace crema::http {
 

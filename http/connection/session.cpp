@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <boost/beast/http/error.hpp>
 #include <ctime>
+#include <variant>
 
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/text.hpp"
+#include "http/access/doorkeeper.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/settings.hpp"
 
 namespace crema::http {
 

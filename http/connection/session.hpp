@@ -9,11 +9,27 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
+#include <chrono>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
 
+#include "http/access/limits.hpp"
+#include "http/connection/engine.hpp"
 #include "http/connection/parser.hpp"
+#include "http/connection/request_telemetry.hpp"
 #include "http/connection/transport.hpp"
+#include "http/handlers/router.hpp"
+#include "http/message/problem.hpp"
+#include "http/message/representation.hpp"
+#include "http/resources/routes.hpp"
 
 namespace crema::http {
 

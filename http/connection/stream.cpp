@@ -1,6 +1,10 @@
 // The part of a session that sends events, and other long answers: a page is read, written, and only then the next is read, so a slow
 // client costs one page of memory. A following stream sleeps until the front door wakes it, or a heartbeat is due.
+#include <cstdio>
+#include <variant>
+
 #include "base/telemetry/log.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/connection/session.hpp"
 #include "http/resources/feed.hpp"
 

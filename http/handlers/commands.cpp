@@ -3,11 +3,15 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/codec.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/person.hpp"
+#include "http/message/representation.hpp"
 #include "http/resources/rows.hpp"
 
 namespace crema::http {

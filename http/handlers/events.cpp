@@ -1,11 +1,15 @@
 // What happened: event streams, of the whole system or of one aggregate, causal trees, and consumer groups with their batches.
 // docs/http.md.
+#include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
 
 #include "behaviors/core/text.hpp"
 #include "http/feed/batches.hpp"
+#include "http/feed/event_feed.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/person.hpp"
+#include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
 
 namespace crema::http {

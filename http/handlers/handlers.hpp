@@ -2,8 +2,20 @@
 // is called, the router has let the sender in.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "behaviors/core/front_door.hpp"
 #include "behaviors/core/json.hpp"
 #include "http/handlers/router.hpp"
+#include "http/message/problem.hpp"
+#include "http/resources/routes.hpp"
 
 namespace crema::http {
 

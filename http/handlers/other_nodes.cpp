@@ -10,6 +10,7 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/message/forwarded.hpp"
 
 namespace crema::http {
 

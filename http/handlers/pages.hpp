@@ -5,6 +5,7 @@
 // and where, as a browser that has not signed in may not ask for that. Immutable; any thread.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>

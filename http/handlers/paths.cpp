@@ -1,11 +1,17 @@
 // The paths that every system has: all that is said about each is its row in the table at the end. Before it stand the short handlers: what
 // describes the system (links, schemas, OpenAPI, problems), and what operators look at and change (/actuator).
+#include <algorithm>
 #include <array>
 #include <cmath>
+#include <mutex>
 #include <nlohmann/json.hpp>
 
+#include "behaviors/core/declaration.hpp"
 #include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/person.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/message/representation.hpp"
 #include "http/openapi/openapi.hpp"
 #include "http/resources/rows.hpp"
 

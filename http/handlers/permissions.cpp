@@ -3,8 +3,11 @@
 // it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
 #include <algorithm>
 
+#include "http/access/doorkeeper.hpp"
+#include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/person.hpp"
 
 namespace crema::http {
 

@@ -5,6 +5,7 @@
 #include "behaviors/core/stored.hpp"
 #include "behaviors/core/text.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/message/representation.hpp"
 #include "http/resources/rows.hpp"
 
 namespace crema::http {

@@ -7,20 +7,32 @@
 #include <array>
 #include <atomic>
 #include <concepts>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/telemetry/history.hpp"
 #include "base/telemetry/trace.hpp"
+#include "behaviors/core/front_door.hpp"
+#include "behaviors/core/json.hpp"
 #include "http/access/doorkeeper.hpp"
+#include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
 #include "http/handlers/pages.hpp"
 #include "http/message/forwarded.hpp"
+#include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/routes.hpp"
+#include "http/settings.hpp"
 
 namespace crema::feed {
 class event_feed;

@@ -2,7 +2,12 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "http/access/doorkeeper.hpp"
+#include "http/access/issuer.hpp"
+#include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/person.hpp"
+#include "http/identity/tokens.hpp"
 
 namespace crema::http {
 

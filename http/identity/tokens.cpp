@@ -2,11 +2,13 @@
 
 #include <cjose/cjose.h>
 #include <openssl/evp.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <fstream>
 #include <iterator>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <stdexcept>
 

@@ -1,6 +1,7 @@
 // One event as the feed shows it. Pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "behaviors/core/front_door.hpp"
