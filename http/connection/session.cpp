@@ -253,6 +253,7 @@ void session::protocol_error(problem p) {
 void session::begin_request() {
   started_ = steady::now();
   route_ = unmatched;
+  local_read_lag_ms_.reset();
   request_.now = wall_clock();
   request_.ticks_ms = std::chrono::duration_cast<std::chrono::milliseconds>(started_.time_since_epoch()).count();
   read_forwarded(request_, engine_->trusted);
@@ -269,7 +270,6 @@ void session::handle() {
   at_ = engine_->systems.find(request_.target);
   if (const auto refused = check_rate_limit()) return write(render(*refused, request_));
   if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
-  local_read_lag_ms_.reset();
   if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->door.lag_ms();

@@ -375,6 +375,16 @@ TEST_CASE("server: given a cluster without a majority, when somebody reads what 
   }
 }
 
+TEST_CASE("server: given a local read, when the next request on its connection is refused, then that answer tells of no lag") {
+  running s;
+  s.door.lags = true;
+  client c(s.start());
+  c.send(get("/cups", "Crema-Read: local\r\n") + "GET /cups HTTP/1.1\r\n\r\n");  // the second has no Host
+  REQUIRE(c.until_closed());
+  CHECK(c.count("HTTP/1.1 400") == 1);
+  CHECK(c.count("Crema-Read: local; lagMs=") == 1);
+}
+
 TEST_CASE("server: a change that waits for current rows in vain is refused as not done") {
   running s;
   s.door.lags = true;
