@@ -4,7 +4,6 @@
 #include <stdexcept>
 #include <utility>
 
-#include "cluster/byte_layout.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/logged_store.hpp"
@@ -12,29 +11,6 @@
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {
-
-// A note in the log. This layout and the next two are FROZEN.
-struct replica_note {
-  std::uint64_t state = 0;  ///< what follows in the log belongs to the state of this number
-  ballot last;
-};
-void layout(auto& io, is<replica_note> auto& note) {
-  io(note.state, note.last.term);
-  io.fixed64(note.last.vote);
-  io(note.last.committed);
-}
-
-void layout(auto& io, is<replica_row> auto& row) {
-  io(row.term);
-  for (auto* const ids : {&row.who.voters, &row.who.learners, &row.who.voters_outgoing, &row.who.learners_next}) io.fixed64(*ids);
-  io(row.who.auto_leave);
-  io.fixed64(row.cluster);
-}
-
-void layout(auto& io, is<replica_identity> auto& identity) {
-  io.fixed64(identity.id);
-  io(identity.state);
-}
 
 namespace {
 

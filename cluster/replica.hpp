@@ -23,6 +23,7 @@
 #include <thread>
 #include <vector>
 
+#include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
 #include "storage/logged/logged_store.hpp"
 
@@ -36,12 +37,33 @@ struct replica_row {
   members who;
   std::uint64_t cluster = 0;  ///< its id: random, of the node that began it; 0: none yet
 };
+void layout(auto& io, is<replica_row> auto& row) {
+  io(row.term);
+  for (auto* const ids : {&row.who.voters, &row.who.learners, &row.who.voters_outgoing, &row.who.learners_next}) io.fixed64(*ids);
+  io(row.who.auto_leave);
+  io.fixed64(row.cluster);
+}
 
 /// In the state, and none of what replicas have in common.
 struct replica_identity {
   replica_id id = 0;
   std::uint64_t state = 0;  ///< counts the states that this replica has had: 1, 2, 3 …
 };
+void layout(auto& io, is<replica_identity> auto& identity) {
+  io.fixed64(identity.id);
+  io(identity.state);
+}
+
+/// In the log.
+struct replica_note {
+  std::uint64_t state = 0;  ///< what follows in the log belongs to the state of this number
+  ballot last;
+};
+void layout(auto& io, is<replica_note> auto& note) {
+  io(note.state, note.last.term);
+  io.fixed64(note.last.vote);
+  io(note.last.committed);
+}
 
 struct outgoing {
   message what;

@@ -63,7 +63,7 @@ class frame_reader {
   std::size_t begin_ = 0, end_ = 0;  // what was read and not taken yet
 };
 
-enum class link_purpose : std::uint64_t { messages, file };  // FROZEN
+enum class link_purpose : std::uint64_t { messages, file };  // FROZEN. This wide, it is read as a varint
 
 struct hello {
   std::uint32_t version = link_version;

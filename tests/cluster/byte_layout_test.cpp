@@ -1,4 +1,5 @@
-// Nodes of two versions talk to each other during an upgrade, so these bytes never change: docs/formats/links.md.
+// Nodes of two versions talk to each other during an upgrade, and read what the older one has stored. So these bytes never change:
+// docs/formats/links.md and docs/formats/log.md.
 #include "cluster/byte_layout.hpp"
 
 #include <catch2/catch.hpp>
@@ -6,19 +7,34 @@
 #include "behaviors/core/text.hpp"
 #include "cluster/door/forwarded.hpp"
 #include "cluster/host/host_messages.hpp"
+#include "cluster/host/membership.hpp"
+#include "cluster/host/state_comparison.hpp"
 #include "cluster/links/frame.hpp"
+#include "cluster/replica.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::cluster::byte_layout_test {
 
 namespace {
 
 /// `hex`: blanks stand between the parts.
-template <class Message>
-void check_bytes(const Message& m, std::string hex) {
+void check_hex(std::string_view bytes, std::string hex) {
   std::erase(hex, ' ');
-  const auto bytes = encode(m);
   CHECK(to_hex(bytes) == hex);
+}
+
+template <class Message>
+void check_bytes(const Message& m, const std::string& hex) {
+  const auto bytes = encode(m);
+  check_hex(bytes, hex);
   CHECK(encode(decode<Message>(bytes)) == bytes);
+}
+
+/// Of the table `applied`. Without a value, it erases the row.
+std::string change_of(std::string_view key, std::optional<std::string_view> value) {
+  std::string changes;
+  storage::append_change(changes, {storage::table::applied, key, value});
+  return changes;
 }
 
 }  // namespace
@@ -34,8 +50,26 @@ TEST_CASE("layout: given a message between nodes, then it has the bytes that ear
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 ac02 72616674");
   check_bytes(shard_news{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 01 03");
-  CHECK(to_hex(encode(actors::message_batch{1, 2, 3, {4, 5}, "m"})) == "0101020304056d");
-  CHECK(to_hex(encode(actors::batch_receipt{1, 2, 3, {4, 5}, 6})) == "02010203040506");
+  check_hex(encode(actors::message_batch{1, 2, 3, {4, 5}, "m"}), "01 01 02 03 04 05 6d");
+  check_hex(encode(actors::batch_receipt{1, 2, 3, {4, 5}, 6}), "02 01 02 03 04 05 06");
+  const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
+  check_hex(encode(forwarded_answer{300, true, {shed, {}, false}}), "02 ac02 03 05 0164 0166 e807");
+}
+
+TEST_CASE("layout: given what a replica keeps about itself, then it has the bytes that earlier versions stored") {
+  check_bytes(replica_row{300, {{1, 2}, {3}, {4}, {5}, true}, 7},
+              "ac02 02 0100000000000000 0200000000000000 01 0300000000000000 01 0400000000000000 01 0500000000000000 01 0700000000000000");
+  check_bytes(replica_row{}, "00 00 00 00 00 00 0000000000000000");
+  check_bytes(replica_identity{7, 300}, "0700000000000000 ac02");
+  check_bytes(replica_note{2, {300, 7, 301}}, "02 ac02 0700000000000000 ad02");
+}
+
+TEST_CASE("layout: given a row that all replicas have, then it has the key and the bytes that earlier versions stored") {
+  using namespace std::string_view_literals;
+  CHECK(put_node("n", {7, "a"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a"sv));
+  CHECK(put_drained("n", true) == change_of("drained.n", "1"));
+  CHECK(erase_node("n") == change_of("drained.n", std::nullopt) + change_of("node.n", std::nullopt));
+  CHECK(put_piece({300, {storage::table::index, "k"}}) == change_of("piece", "\xac\2\2\1k"));
 }
 
 TEST_CASE("layout: given a message that ends early, then only what later versions added may be missing") {
