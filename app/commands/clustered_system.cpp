@@ -25,7 +25,6 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/filtered/filtered_store.hpp"
-#include "storage/tables/format.hpp"
 
 namespace crema::commands {
 
@@ -184,24 +183,16 @@ class clustered_shard final : public deployment {
         .system = *parts_.node.system,
         .queries = queries_,
         .time = *parts_.node.time,
+        .host = host_,
         .node = parts_.cluster.node,
         .seed = process::random_number(),
         .send = [this](const std::string& node, std::string message) { host_.send(node, cluster::desk_channel, std::move(message)); },
         .send_request = [this](const std::string& node, std::string m) { return host_.send(node, cluster::request_channel, std::move(m)); },
-        .reachable = [this] { return host_.reachable(); },
-        .await_linearizable = [this](cluster::read_handler go) { host_.await_linearizable(std::move(go)); },
-        .subscribe = [this](std::function<void()> wake) { return host_.subscribe(std::move(wake)); },
-        .history = [this] { return storage::find_history(host_.state()).value_or(host_.told_history()); },
-        .cluster = [this] { return host_.status(); },
-        .change_node = [this](const std::string& name, node_change what, auto done) { host_.change_node(name, what, std::move(done)); },
-        .takes_requests = [this] { return host_.takes_requests(); },
-        .lag_ms = [this] { return host_.lag_ms(); },
         .faults = fault_parts_of(),
         .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
         .metrics = [this] { return parts_.node.metrics->text(); },
         .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
-        .reader = reader_.get(),
-        .leaders_next_offset = [this] { return host_.told_next_sequence(); }};
+        .reader = reader_.get()};
   }
 
   const shard_parts parts_;

@@ -7,8 +7,9 @@ namespace crema::cluster {
 clustered_door::clustered_door(door_parts parts)
     : parts_(std::move(parts)),
       desk_(std::make_shared<command_desk>(parts_.system, parts_.time, parts_.seed, parts_.send)),
-      requests_(std::make_shared<node_requests>(node_requests::parts{
-          parts_.time, parts_.seed, parts_.node, [desk = desk_] { return desk->leader().node; }, parts_.reachable, parts_.send_request})),
+      requests_(std::make_shared<node_requests>(
+          node_requests::parts{parts_.time, parts_.seed, parts_.node, [desk = desk_] { return desk->leader().node; },
+                               [&host = parts_.host] { return host.reachable(); }, parts_.send_request})),
       faults_(std::make_shared<node_faults>(parts_.faults)) {}
 
 // A subscriber is woken once the leader tells of more.
@@ -19,7 +20,7 @@ event_page clustered_door::events(const event_query& query) const {
 
 std::string_view clustered_door::history() const noexcept {
   const std::lock_guard lock(history_mutex_);
-  if (history_.empty()) history_ = parts_.history();
+  if (history_.empty()) history_ = parts_.host.history();
   return history_;
 }
 
@@ -41,7 +42,7 @@ std::shared_ptr<front_door> clustered_door::leader_here() const {
 // It can serve, by itself or by another. While the lead moves, requests wait for the next leader: that is so at all nodes, and no reason
 // to go to another one.
 bool clustered_door::ready() const noexcept {
-  if (!parts_.takes_requests()) return false;
+  if (!parts_.host.takes_requests()) return false;
   const auto leader = desk_->leader();
   return leader.here ? leader.here->ready() : !leader.node.empty() || desk_->has_just_lost_leader();
 }
@@ -52,11 +53,11 @@ bool clustered_door::live() const noexcept {
 }
 
 nlohmann::json clustered_door::inspect(std::string_view report) const {
-  if (report == "cluster") return parts_.cluster();
+  if (report == "cluster") return parts_.host.status();
   if (report == "health") {
     const auto here = desk_->leader().here;
     auto all = here ? here->inspect(report) : nlohmann::json::object();
-    all["cluster"] = parts_.cluster();
+    all["cluster"] = parts_.host.status();
     return all;
   }
   auto all = leader_here()->inspect(report);
@@ -76,7 +77,7 @@ void clustered_door::resolve_dead_letter(std::uint64_t id, bool replay, std::fun
 }
 
 void clustered_door::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
-  if (desk_->leader().here) return parts_.change_node(name, what, std::move(done));
+  if (desk_->leader().here) return parts_.host.change_node(name, what, std::move(done));
   done(ask_elsewhere());
 }
 

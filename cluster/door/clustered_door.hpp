@@ -2,9 +2,10 @@
 //
 // Queries are answered here, from this node's copy of the state, once that has everything that was acknowledged before
 // (await_linearizable). A node without a copy asks the leader.
-// Commands go to the leader: to the node that runs in this process, or over a link to the door of another one. Where
-// nobody leads, or the leader is lost, they wait here for the next one, up to their deadline. A command that leaves this process has a key,
-// its caller's or one of its own: so it is carried out once, however often it is sent.
+//
+// Commands go to the leader: to the node that runs in this process, or over a link to the door of another one. Where nobody leads, or the
+// leader is lost, they wait here for the next one, up to their deadline. A command that leaves this process has a key, its caller's or one
+// of its own: so it is carried out once, however often it is sent.
 //
 // Thread-safe.
 #pragma once
@@ -14,9 +15,11 @@
 #include <memory>
 #include <mutex>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "actors/store_readers.hpp"
@@ -28,31 +31,46 @@
 
 namespace crema::cluster {
 
+/// The node's part in the shard, as its door needs it: shard_host, or a node of the simulation.
+class door_host {
+ public:
+  virtual ~door_host() = default;
+
+  /// Other nodes.
+  virtual std::vector<std::string> reachable() const = 0;
+  /// It has a copy or needs none, and is not drained.
+  virtual bool takes_requests() const = 0;
+  /// Calls `go` once the state here has everything that was acknowledged before this call; or says why it cannot. Perhaps at once.
+  virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) = 0;
+  /// For how long the state here may lack what others were told, at the most.
+  virtual std::int64_t lag_ms() noexcept = 0;
+  /// `wake` is called whenever the state has come further.
+  virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
+  /// The id of the data's history; empty: the first leader has not made it yet.
+  virtual std::string history() const = 0;
+  /// Of the journal, as the leader has told a node without a replica.
+  virtual std::uint64_t told_next_sequence() const noexcept = 0;
+  /// The cluster as this node knows it: docs/cluster.md.
+  virtual nlohmann::json status() const = 0;
+  /// Where this node leads.
+  virtual void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) = 0;
+};
+
 /// What a door is made of; all of it outlives the door.
 struct door_parts {
   const system_declaration& system;
   const actors::stored_queries& queries;
   const actors::clock& time;
-  std::string node;        ///< this one's name
-  std::uint64_t seed = 0;  ///< random: of the keys that the door gives to commands
-  /// To the door of another node. What is lost is sent again.
-  std::function<void(const std::string& node, std::string message)> send;
-  std::function<bool(const std::string& node, std::string message)> send_request;  ///< as node_requests has it, and the next
-  std::function<std::vector<std::string>()> reachable;
-  /// Calls `go` once this node's state has everything that was acknowledged before.
-  std::function<void(std::function<void(std::optional<rejection>)> go)> await_linearizable;
-  std::function<std::unique_ptr<subscription>(std::function<void()> wake)> subscribe;
-  std::function<std::string()> history;     ///< of this node's data; empty: the first leader has not made it yet
-  std::function<nlohmann::json()> cluster;  ///< what the node knows of the cluster
-  std::function<void(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done)> change_node;
-  std::function<bool()> takes_requests;  ///< this node has a copy, and is not drained
-  std::function<std::int64_t()> lag_ms;  ///< of the state here, at the most
+  door_host& host;
+  std::string node;           ///< this one's name
+  std::uint64_t seed = 0;     ///< random: of the keys that the door gives to commands
+  command_desk::sender send;  ///< to the desk of another node. What is lost is sent again
+  std::function<bool(const std::string& node, std::string message)> send_request;  ///< as node_requests has it
   node_faults::parts faults;
   std::function<void(const backup_request& wanted, std::function<void(std::optional<rejection>)> done)> backup;  ///< of the state here
   std::function<std::string()> metrics;
   std::function<nlohmann::json(std::string_view trace_id)> traces;  ///< what this node has of them
   shard_reader* reader = nullptr;                                   ///< on which `queries` are; null: this node always has a replica
-  std::function<std::uint64_t()> leaders_next_offset = {};          ///< as it told last, where this node has none
 };
 
 class clustered_door final : public front_door {
@@ -69,8 +87,8 @@ class clustered_door final : public front_door {
   void ask(command_request request, answer_handler on_answer) override { desk_->ask(std::move(request), std::move(on_answer)); }
   bool may_lag() const noexcept override { return true; }
   other_nodes* others() const noexcept override { return requests_.get(); }
-  void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.await_linearizable(std::move(go)); }
-  std::int64_t lag_ms() const noexcept override { return parts_.lag_ms(); }
+  void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.host.await_linearizable(std::move(go)); }
+  std::int64_t lag_ms() const noexcept override { return parts_.host.lag_ms(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return parts_.queries.get(from, id); }
   bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept override { return is_elsewhere(); }
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override { parts_.reader->fetch(from, id, std::move(done)); }
@@ -84,8 +102,8 @@ class clustered_door final : public front_door {
   }
   event_page events(const event_query& query) const override;
   std::string_view history() const noexcept override;
-  std::uint64_t next_offset() const override { return is_elsewhere() ? parts_.leaders_next_offset() : parts_.queries.next_offset(); }
-  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.subscribe(std::move(wake)); }
+  std::uint64_t next_offset() const override { return is_elsewhere() ? parts_.host.told_next_sequence() : parts_.queries.next_offset(); }
+  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.host.subscribe(std::move(wake)); }
   bool ready() const noexcept override;
   bool live() const noexcept override;
   /// Of what only the leader's actors know, elsewhere: query_refused, which says where to ask.

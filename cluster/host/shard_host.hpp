@@ -32,6 +32,7 @@
 #include <vector>
 
 #include "base/telemetry/metrics.hpp"
+#include "cluster/door/clustered_door.hpp"
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"
 #include "cluster/door/node_requests.hpp"
@@ -75,7 +76,7 @@ struct host_parts {
   std::function<void(const std::string& why)> on_failure;
 };
 
-class shard_host final : public storage::commit_order {
+class shard_host final : public storage::commit_order, public door_host {
  public:
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument, std::runtime_error.
   explicit shard_host(host_parts parts);
@@ -93,34 +94,30 @@ class shard_host final : public storage::commit_order {
   storage::store& state() noexcept { return state_; }
   /// False: the state here is not to be read, as the shard's replicas are on other nodes.
   bool has_replica() const noexcept { return has_replica_; }
-  /// Of the journal, and the id of its history, as the leader has told a node without a replica.
-  std::uint64_t told_next_sequence() const noexcept { return told_next_sequence_; }
-  std::string told_history() const;
   /// False: it is lost.
   bool send(const std::string& node, host_channel channel, std::string message) { return links_->send(node, channel, std::move(message)); }
-  /// Other nodes.
-  std::vector<std::string> reachable() const;
   /// All of the cluster.
   std::vector<std::string> nodes() const;
   /// The node that ought to lead; empty: no node is known.
   std::string preferred_leader() const;
-  /// It has a copy or needs none, and is not drained.
-  bool takes_requests() const;
-  /// Calls `go` once the state here has everything that was acknowledged before this call; or says why it cannot. Perhaps at once.
-  /// Without a replica: once the news are as new as that.
-  void await_linearizable(read_handler go);
-  /// For how long the state here may lack what others were told, at the most; or unknown_lag_ms.
-  std::int64_t lag_ms() noexcept;
-  std::unique_ptr<subscription> subscribe(std::function<void()> wake) { return listeners_.add(std::move(wake)); }
-  /// The cluster as this node knows it: docs/cluster.md.
-  nlohmann::json status() const;
-  /// Where this node leads.
-  void change_node(const std::string& name, node_change what, membership::answer done);
   /// Hands the lead to any node that can take it.
   void step_down();
   void strike_link(const std::string& to, const link_fault& fault) { links_->strike(to, fault); }
   /// Throws std::invalid_argument, and the old ones stay.
   void reload_certificates() { links_->reload_certificates(); }
+
+  // door_host
+  std::vector<std::string> reachable() const override;
+  bool takes_requests() const override;
+  /// Without a replica: once the news are as new as that.
+  void await_linearizable(read_handler go) override;
+  /// Perhaps unknown_lag_ms.
+  std::int64_t lag_ms() noexcept override;
+  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return listeners_.add(std::move(wake)); }
+  std::string history() const override;
+  std::uint64_t told_next_sequence() const noexcept override { return told_next_sequence_; }
+  nlohmann::json status() const override;
+  void change_node(const std::string& name, node_change what, membership::answer done) override;
 
   /// The journal's, while this node leads. Throws storage::superseded once it does not, or leads anew.
   void commit(std::string_view changes) override;

@@ -272,7 +272,8 @@ bool shard_host::has_fresh_news() const {
   return news_ && steady_clock::now() - news_came_at_ < news_are_old && replica_->agreement().status().as != role::leader;
 }
 
-std::string shard_host::told_history() const {
+std::string shard_host::history() const {
+  if (auto own = storage::find_history(state_)) return std::move(*own);
   const std::lock_guard lock(shown_mutex_);
   return told_history_;
 }

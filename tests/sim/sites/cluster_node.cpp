@@ -91,6 +91,7 @@ cluster::door_parts cluster_node::door_parts_of() {
   return {.system = actors_.system(),
           .queries = queries_,
           .time = actors_.clock(),
+          .host = *this,
           .node = name_of_node(id_),
           .seed = around_.random(),
           .send = [this](const std::string& node, std::string message) { send(node, of_desks, std::move(message)); },
@@ -99,26 +100,6 @@ cluster::door_parts cluster_node::door_parts_of() {
                 send(node, of_requests, std::move(message));
                 return true;
               },
-          .reachable =
-              [this] {
-                std::vector<std::string> all;
-                for (replica_id other = 1; other <= around_.nodes; ++other)
-                  if (other != id_) all.push_back(name_of_node(other));
-                return all;
-              },
-          .await_linearizable =
-              [this](cluster::read_handler go) {
-                if (around_.plan.broken == canary::read_without_asking)
-                  go(std::nullopt);
-                else
-                  reads_.add(std::move(go), now());
-              },
-          .subscribe = [](const std::function<void()>&) { return nullptr; },
-          .history = [this] { return storage::find_history(state_).value_or(""); },
-          .cluster = [] { return nlohmann::json::object(); },
-          .change_node = [](const std::string&, node_change, const auto& done) { done(std::nullopt); },
-          .takes_requests = [] { return true; },
-          .lag_ms = [] { return 0; },
           .faults = {actors_.clock(), name_of_node(id_), false, {}, {}, {}, {}, {}},
           .backup = [](const backup_request&, const auto& done) { done(std::nullopt); },
           .metrics = [] { return std::string(); },
@@ -127,6 +108,22 @@ cluster::door_parts cluster_node::door_parts_of() {
                 return nlohmann::json{{"spans", nlohmann::json::array()}};
               }};
 }
+
+std::vector<std::string> cluster_node::reachable() const {
+  std::vector<std::string> all;
+  for (replica_id other = 1; other <= around_.nodes; ++other)
+    if (other != id_) all.push_back(name_of_node(other));
+  return all;
+}
+
+void cluster_node::await_linearizable(cluster::read_handler go) {
+  if (around_.plan.broken == canary::read_without_asking)
+    go(std::nullopt);
+  else
+    reads_.add(std::move(go), now());
+}
+
+std::string cluster_node::history() const { return storage::find_history(state_).value_or(""); }
 
 // ---- the process
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,7 +28,7 @@ namespace crema::sim {
 /// "n1" is replica 1.
 std::string name_of_node(cluster::replica_id id);
 
-class cluster_node final : public storage::commit_order {
+class cluster_node final : public storage::commit_order, public cluster::door_host {
  public:
   struct surroundings {
     const site_plan& plan;
@@ -67,6 +68,17 @@ class cluster_node final : public storage::commit_order {
 
   // commit_order
   void commit(std::string_view changes) override;
+
+  // door_host: it always has a replica, and nobody operates it
+  std::vector<std::string> reachable() const override;
+  bool takes_requests() const override { return true; }
+  void await_linearizable(cluster::read_handler go) override;
+  std::int64_t lag_ms() noexcept override { return 0; }
+  std::unique_ptr<subscription> subscribe(std::function<void()>) override { return nullptr; }
+  std::string history() const override;
+  std::uint64_t told_next_sequence() const noexcept override { return 0; }
+  nlohmann::json status() const override { return nlohmann::json::object(); }
+  void change_node(const std::string&, node_change, std::function<void(std::optional<rejection>)> done) override { done(std::nullopt); }
 
  private:
   enum channel : std::uint8_t { of_replicas, of_desks, of_requests };
