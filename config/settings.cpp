@@ -356,6 +356,9 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.remove_after, "cluster.removeAfterMs", integer(0, 24 * hour_ms, "ms"),
        "A node that is not in cluster.join, and has not answered for so long, is taken out of the cluster. 0: only people do that. For "
        "nodes that come and go with the load.");
+  bind(s.query_time_limit, "cluster.queryTimeLimitMs", integer(1000, minute_ms, "ms"),
+       "How long a node waits for each answer about a shard that it has no copy of (cluster.replicas). Then the query gets 503. It should "
+       "cover a fail-over and the longest sort.");
   bind(s.links.listen, "cluster.listen", text("HOST:PORT", is_host_and_port), "The address that other nodes reach this one at.");
   bind(s.links.advertise, "cluster.advertise", text(),
        "What other nodes are told instead, where they reach it by another address. Empty: cluster.listen.");

@@ -133,7 +133,8 @@ class clustered_shard final : public deployment {
             .leader = [this] { return door_.desk()->leader().node; },
             .send = [this](const std::string& node, std::string message) { host_.send(node, cluster::reader_channel, std::move(message)); },
             .sort_rows_max = parts_.runtime.sort_rows_max,
-            .directory = parts_.directory / "lent"};
+            .directory = parts_.directory / "lent",
+            .time_limit = parts_.cluster.query_time_limit};
   }
 
   void on_shard_message(const std::string& from, std::string_view message) {

@@ -301,7 +301,7 @@ class shard_calls {
     const auto now_ms = parts_.time.steady_ms();
     std::unique_lock lock(mutex_);
     if (stopped_) return lock.unlock(), done(no_replica_answers());
-    const auto number = waiting_.add({asked, std::move(done), now_ms + shard_reader::time_limit_ms, now_ms, to});
+    const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, to});
     lock.unlock();
     pass_on(number, to, asked);
   }
@@ -311,7 +311,7 @@ class shard_calls {
     const auto promised = std::make_shared<std::promise<result<std::string>>>();
     auto coming = promised->get_future();
     call(std::move(asked), [promised](result<std::string> answer) { promised->set_value(std::move(answer)); });
-    constexpr std::chrono::milliseconds wait_max{2 * shard_reader::time_limit_ms};  // a node that fails ticks no more
+    const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
     if (coming.wait_for(wait_max) != std::future_status::ready) throw query_refused(no_replica_answers());
     auto answer = coming.get();
     if (!answer) throw query_refused(answer.why());

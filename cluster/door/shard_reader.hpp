@@ -6,10 +6,15 @@
 // Thread-safe. What waits throws query_refused.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <stdexcept>
 #include <string>
+#include <string_view>
 
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/reference_data.hpp"
@@ -41,9 +46,8 @@ class shard_reader final : public storage::store {
     std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
     std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
+    std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeLimitMs
   };
-  /// For a fail-over, and the answer.
-  static constexpr std::int64_t time_limit_ms = 3000;
 
   explicit shard_reader(parts p);
   ~shard_reader() override;

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <catch2/catch.hpp>
+#include <chrono>
 
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
@@ -16,6 +17,8 @@ namespace crema::cluster::shard_reader_test {
 using storage::table;
 
 namespace {
+
+constexpr std::chrono::milliseconds time_limit{4500};  // not the default
 
 /// "leader" and "other" have replicas, "asker" has none. Messages arrive at once, or are lost.
 struct three_readers {
@@ -44,7 +47,8 @@ struct three_readers {
                                                                     [this] { return leader; },
                                                                     send,
                                                                     10,
-                                                                    directory.path / name});
+                                                                    directory.path / name,
+                                                                    time_limit});
     }
   }
   ~three_readers() {
@@ -95,7 +99,7 @@ TEST_CASE("shard reader: a row comes from the leader, or from the replica here")
   CHECK(*t.fetch(2) == "cup 2");
 }
 
-TEST_CASE("shard reader: what is lost is asked again, at once of a new leader, and refused at its time limit") {
+TEST_CASE("shard reader: what is lost is asked again, and at once of a new leader") {
   three_readers t;
   t.put_cup("other", 1, 5);
   t.loses = true;
@@ -111,13 +115,21 @@ TEST_CASE("shard reader: what is lost is asked again, at once of a new leader, a
   t.leader = "other";
   t.pass(1);
   CHECK(*second == "cup 1");
+}
 
+TEST_CASE("shard reader: a question is answered until just before its time limit, and refused at it") {
+  three_readers t;
+  t.put_cup("leader", 1, 5);
   t.leader = "";
-  const auto third = t.fetch(1);
-  t.pass(shard_reader::time_limit_ms - 1);
-  CHECK(*third == "waits");
+  const auto earlier = t.fetch(1);
   t.pass(1);
-  CHECK(*third == "overloaded");
+  const auto later = t.fetch(1);
+  t.pass(time_limit.count() - 2);
+  CHECK(*earlier == "waits");
+  t.leader = "leader";
+  t.pass(1);
+  CHECK(*earlier == "overloaded");
+  CHECK(*later == "cup 1");
 }
 
 TEST_CASE("shard reader: a node whose replica goes while it is asked does not say that a row is missing") {
