@@ -148,7 +148,7 @@ class consensus {
   /// Asks for these members, in one step. False: not now (it does not lead, or another change is under way), or they are there.
   [[nodiscard]] bool change_members(const std::vector<replica_id>& voters, const std::vector<replica_id>& learners);
   /// Asks, of a leader or a follower, from which index on a state may be read. A read_state answers, or nothing where a message was lost or
-  /// the leader changed: then ask again, under the same number where any answer will do. False: nobody leads who can tell.
+  /// the leader changed: then ask again, under the same number where any answer will do. False: no leader can tell.
   [[nodiscard]] bool read_index(std::uint64_t read);
   /// Stands for election now. The only voter leads at once.
   void campaign();

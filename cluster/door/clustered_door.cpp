@@ -26,11 +26,8 @@ std::string_view clustered_door::history() const noexcept {
 
 rejection clustered_door::ask_elsewhere() const {
   const auto leader = desk_->leader().node;
-  return {rejection_kind::stopped,
-          leader.empty() ? "No node leads now, and only the one that leads knows this; ask again."
-                         : "Only the node that leads knows this: ask '" + leader + "'.",
-          {},
-          1000};
+  if (leader.empty()) return rejection::stopped("No node leads now, and only the one that leads knows this; ask again.");
+  return rejection::stopped("Only the node that leads knows this: ask '" + leader + "'.");
 }
 
 std::shared_ptr<front_door> clustered_door::leader_here() const {

@@ -21,7 +21,7 @@ rejection too_late(bool may_be_done) {
             "The node that leads did not answer in time; whether this was carried out is not known.",
             {},
             1000};
-  return {rejection_kind::stopped, "No node leads, as a majority of them cannot be reached. Nothing was done.", {}, 1000};
+  return rejection::stopped("No node leads, as a majority of them cannot be reached. Nothing was done.");
 }
 
 }  // namespace

@@ -17,10 +17,10 @@
 
 namespace crema::cluster {
 
-/// Who leads, as far as this node knows.
+/// The leader, as far as this node knows.
 struct leadership {
   std::uint64_t term = 0;
-  std::string node;                  ///< its name; empty: nobody is known to
+  std::string node;                  ///< its name; empty: none is known
   std::shared_ptr<front_door> here;  ///< it is this one, and its actors run
 
   /// False also where its lead ends in that term, and nobody has the next one yet.

@@ -1,4 +1,5 @@
 // What goes to a shard's leader, and comes back from it: commands, queries, and messages of other shards. Format: docs/formats/links.md.
+// Their senders match answers to them with open_requests.
 //
 // The bytes come from a peer: decoding throws decode_error and touches nothing else.
 #pragma once
@@ -7,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <variant>
 #include <vector>
 

@@ -14,8 +14,7 @@ constexpr std::int64_t leader_limit_ms = 120'000, each_limit_ms = 2'000;
 constexpr std::int64_t without_leader_ms = 5'000;  // of the time above, for which it waits for somebody to lead
 
 rejection lost(const std::string& node) {
-  if (node.empty())
-    return {rejection_kind::stopped, "No node that leads can be reached, and only that one knows this; ask again.", {}, 1000};
+  if (node.empty()) return rejection::stopped("No node that leads can be reached, and only that one knows this; ask again.");
   return {rejection_kind::outcome_unknown, "The node '" + node + "' did not answer; whether this was carried out is not known.", {}, 1000};
 }
 

@@ -8,6 +8,7 @@
 #include <future>
 #include <map>
 #include <mutex>
+#include <stop_token>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -47,11 +48,9 @@ constexpr std::uint64_t answer_bytes_max = 1U << 20U;
 constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
 constexpr std::int64_t copy_forgotten_ms = 30'000;
 
-rejection has_no_replica() { return {rejection_kind::stopped, "This node has no replica of the shard any more; ask again.", {}, 1000}; }
+rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; ask again."); }
 
-rejection no_replica_answers() {
-  return {rejection_kind::overloaded, "No node that has this part of the data answers; ask again.", {}, 1000};
-}
+rejection no_replica_answers() { return rejection::overloaded("No node that has this part of the data answers; ask again."); }
 
 std::string encode_reply(std::uint64_t number, const result<std::string>& answer) {
   if (answer) return encode(call_kind::answer, number) + *answer;
@@ -161,7 +160,7 @@ class shard_server {
     return made;
   } catch (const query_refused& e) { return e.why(); } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "what another node asked of a shard failed", {{"what", e.what()}});
-    return rejection{rejection_kind::failed, e.what(), {}, 0};
+    return rejection::failed(e.what());
   }
 
   result<std::string> answer(question what, wire::reader& in) {
@@ -300,7 +299,10 @@ class shard_calls {
     const auto to = whom_to_ask();
     const auto now_ms = parts_.time.steady_ms();
     std::unique_lock lock(mutex_);
-    if (stopped_) return lock.unlock(), done(no_replica_answers());
+    if (stopped_) {
+      lock.unlock();
+      return done(no_replica_answers());
+    }
     const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, to});
     lock.unlock();
     pass_on(number, to, asked);
@@ -475,7 +477,7 @@ template <class T, class Read>
 result<T> decoded(const result<std::string>& answer, Read read) try {
   if (!answer) return answer.why();
   return read(std::string_view(*answer));
-} catch (const std::exception& e) { return rejection{rejection_kind::failed, e.what(), {}, 0}; }
+} catch (const std::exception& e) { return rejection::failed(e.what()); }
 
 }  // namespace
 
@@ -484,6 +486,7 @@ shard_reader::shard_reader(parts p)
       server_(std::make_unique<shard_server>(parts_)),
       calls_(std::make_unique<shard_calls>(parts_, *server_)),
       random_(parts_.seed) {}
+
 shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
@@ -574,7 +577,9 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
     if (!out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush())
       throw storage::storage_error(storage_errc::full, file.string() + " cannot be written; make room, or choose another disk.");
     have += piece.size();
-    if (have == bytes || have - synced >= sync_each_bytes) storage::sync_path(file), synced = have;
+    if (have != bytes && have - synced < sync_each_bytes) continue;
+    storage::sync_path(file);
+    synced = have;
   }
   try {
     (void)piece_at(bytes);

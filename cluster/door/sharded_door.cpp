@@ -33,7 +33,7 @@ class gathering {
   const std::function<void(std::optional<rejection>)> done_;
 };
 
-rejection still_starting() { return {rejection_kind::stopped, "This node has not reached the shards yet. Nothing was done.", {}, 1000}; }
+rejection still_starting() { return rejection::stopped("This node has not reached the shards yet. Nothing was done."); }
 
 // A node that has replicas of several shards is what it is in the one where it does most.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }

@@ -16,7 +16,7 @@
 namespace crema::cluster {
 
 struct cluster_view {
-  std::string cluster, node;  ///< who looks
+  std::string cluster, node;  ///< of the node that looks
   consensus_status agreement;
   std::uint64_t applied = 0;  ///< how far the state here has come
   members who;

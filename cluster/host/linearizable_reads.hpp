@@ -1,4 +1,5 @@
 // Reads that have to see everything that was acknowledged before they came. Many of them wait for one answer of the leader's.
+// A leader with a lease answers without asking (leader_lease).
 //
 // Problem: a replica may lack what others have acknowledged, and a leader may have been replaced without knowing. Solution: a majority says
 // up to which entry a read has to see (Raft's ReadIndex); once the state here has come so far, the read goes on. What was lost on its way
@@ -30,7 +31,7 @@ class linearizable_reads {
 
   void add(read_handler go, time now) { new_.push_back({std::move(go), now}); }
 
-  /// `ask(number)`: for an index, of whoever leads; false: nobody does. `applied`: how far the state here has come.
+  /// `ask(number)`: for an index, of the leader; false: nobody does. `applied`: how far the state here has come.
   template <class Ask>
   void advance(Ask ask, std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
@@ -70,7 +71,7 @@ class linearizable_reads {
   static void end_late(std::vector<read>& some, time now) {
     std::erase_if(some, [&](read& r) {
       if (now - r.since < wait_max) return false;
-      r.go(rejection{rejection_kind::overloaded, "A majority of the nodes cannot be reached, so what is here may be old.", {}, 1000});
+      r.go(rejection::overloaded("A majority of the nodes cannot be reached, so what is here may be old."));
       return true;
     });
   }
@@ -96,7 +97,7 @@ class leader_lease {
  public:
   static constexpr std::int64_t length_ms = 250;
 
-  /// A majority is asked who leads in `term`, maybe again under the same number.
+  /// A majority is asked which node leads in `term`, maybe again under the same number.
   void asked(std::uint64_t question, std::uint64_t term, std::int64_t now_ms) {
     if (question != asked_.number) asked_ = {question, term, now_ms};
   }
@@ -104,7 +105,7 @@ class leader_lease {
     if (question == asked_.number) proven_ = asked_;
   }
   void handed_over(std::uint64_t term) { handed_over_in_ = term; }
-  /// Of who leads in `term`. 0: it has none.
+  /// Of the leader of `term`. 0: it has none.
   std::int64_t until_ms(std::uint64_t term) const {
     return proven_.term == term && handed_over_in_ != term ? proven_.at_ms + length_ms : 0;
   }

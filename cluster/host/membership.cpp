@@ -10,7 +10,7 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.";  // FROZEN
+constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.";  // FROZEN: docs/formats/log.md
 
 constexpr std::chrono::seconds word_holds{2};    // a node without a cluster says it several times a second
 constexpr std::chrono::seconds silent_after{5};  // a replica of which nothing was heard may be replaced by another of its node's name
@@ -133,7 +133,10 @@ bool membership::consider(replica& leader, const announcement& a, time now) {
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
   const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
-  if (old != a.row.replica && !has_moved && is_running(old, now)) return warn_of_namesake(a, heard_.at(old), now), true;
+  if (old != a.row.replica && !has_moved && is_running(old, now)) {
+    warn_of_namesake(a, heard_.at(old), now);
+    return true;
+  }
   // Only members are given a state, so it was one.
   if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
   if (known == nodes.end() || known->second != a.row) {
@@ -206,7 +209,7 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
   const auto& who = leader.who();
   if ((has(who.voters, id) || has(who.learners, id)) &&
       !leader.agreement().change_members(without(who.voters, id), without(who.learners, id)))
-    return done(rejection{rejection_kind::overloaded, "The members are being changed already; ask again.", {}, 1000});
+    return done(rejection::overloaded("The members are being changed already; ask again."));
   // Behind the change of the members: once this is committed, so is that.
   leader.propose(erase_node(name), answered_by(done));
 }

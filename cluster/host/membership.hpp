@@ -73,7 +73,7 @@ class founding {
   std::map<std::string, heard> words_;
 };
 
-/// Who is in the cluster: changed one step at a time, by the replica that leads.
+/// The members of the cluster: changed one step at a time, by the replica that leads.
 ///
 /// A node that wants to be a member says so again and again, until it is one: first a learner, then, once it has caught up, a voter. One
 /// that lost its disk comes back under a new id, and takes the place of the old one. So does one that was removed: its old id never votes

@@ -276,7 +276,7 @@ void shard_host::give_up_lead(bool drained) {
   begin_hand_over(*heir, [](const std::optional<rejection>&) {});
 }
 
-// What others see of the replica: who leads, and how far the state has come.
+// What others see of the replica: which node leads, and how far the state has come.
 void shard_host::look_around() {
   links_->set_cluster(cluster_id());
   const auto now = has_fresh_news() ? consensus_status{news_->term, news_->leader, role::follower, news_->applied, news_->applied}
@@ -328,7 +328,8 @@ void shard_host::on_read(const std::string& node, std::string_view message) {
   };
   if (!replica_->is_ready_to_lead()) return;  // it will ask again
   lease_wanted_ = true;
-  since_boot_ms() < lease_until_ms_ ? answer(std::nullopt) : reads_.add(answer, steady_clock::now());
+  if (since_boot_ms() < lease_until_ms_) return answer(std::nullopt);
+  reads_.add(answer, steady_clock::now());
 }
 
 void shard_host::transfer_to(replica_id next) {

@@ -129,7 +129,7 @@ class shard_host final : public storage::commit_order, public door_host {
 
   struct lead_state {
     std::uint64_t term = 0;
-    std::string node;   // who leads; empty: nobody is known to
+    std::string node;   // the leader; empty: none is known
     bool here = false;  // this one does, and is ready
     friend bool operator==(const lead_state&, const lead_state&) = default;
   };
@@ -200,7 +200,7 @@ class shard_host final : public storage::commit_order, public door_host {
   telemetry::metrics* metrics_ = nullptr;
   int metrics_refresh_ = 0;
 
-  std::mutex mutex_;  // the next three, and stopping_
+  std::mutex mutex_;  // the next four
   std::condition_variable changed_;
   std::deque<std::function<void()>> work_;
   std::vector<read_handler> gathered_;  // reads that will share a question

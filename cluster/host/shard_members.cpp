@@ -91,8 +91,7 @@ void shard_host::consider(const announcement& a) {
 
 void shard_host::change_node(const std::string& name, node_change what, membership::answer done) {
   post([this, name, what, done = std::move(done)] {
-    if (!replica_->is_ready_to_lead() || hand_over_)
-      return done(rejection{rejection_kind::stopped, "This node does not lead any more; ask again.", {}, 1000});
+    if (!replica_->is_ready_to_lead() || hand_over_) return done(rejection::stopped("This node does not lead any more; ask again."));
     const auto now = steady_clock::now();
     switch (what) {
       case node_change::remove: return members_.remove(*replica_, name, now, done);
@@ -125,7 +124,7 @@ void shard_host::look_at_hand_over() {
   if (!moved && steady_clock::now() < hand_over_->until) return;
   const auto over = std::exchange(hand_over_, std::nullopt);  // where it did not move, this node leads on
   if (moved) return over->done(std::nullopt);
-  over->done(rejection{rejection_kind::timed_out, "The node did not take the lead in time; this one goes on.", {}, 0});
+  over->done(rejection::timed_out("The node did not take the lead in time; this one goes on."));
 }
 
 // ---- equal states

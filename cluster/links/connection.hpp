@@ -63,7 +63,7 @@ class connection : public std::enable_shared_from_this<connection> {
   /// The socket is connected, by somebody else.
   void accept();
 
-  /// From now on it is for somebody else, who may also allow another silence.
+  /// From now on it has another user, which may also allow another silence.
   void hand_to(std::shared_ptr<connection_user> user, std::chrono::milliseconds silence_max);
   void send(const frame& f);
   void send(const std::string& frames);

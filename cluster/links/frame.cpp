@@ -103,7 +103,10 @@ std::optional<std::string> message_joiner::add(const frame& f) {
   if (!ends && f.payload.size() != frame_payload_max) throw decode_error("a part of a message is too short");
   if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("more messages are begun than a node may have under way");
   bytes_ += f.payload.size();
-  if (!ends) return begun_[f.number].append(f.payload), std::nullopt;
+  if (!ends) {
+    begun_[f.number].append(f.payload);
+    return std::nullopt;
+  }
   auto message = std::move(begun->second.append(f.payload));
   begun_.erase(begun);
   bytes_ -= message.size();

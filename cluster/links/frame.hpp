@@ -67,11 +67,11 @@ enum class link_purpose : std::uint64_t { messages, file };  // FROZEN. This wid
 
 struct hello {
   std::uint32_t version = link_version;
-  std::string cluster, system, node;  ///< who dials
+  std::string cluster, system, node;  ///< of the node that dials
   std::string to;                     ///< the node that it means to reach
   link_purpose purpose = link_purpose::messages;
   std::uint32_t silence_ms_max = 0;  ///< it is heard of at least so often
-  std::uint64_t cluster_id = 0;      ///< of who dials; 0: it has none yet
+  std::uint64_t cluster_id = 0;      ///< of the node that dials; 0: it has none yet
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
@@ -80,7 +80,7 @@ void layout(auto& io, is<hello> auto& h) {
   io.fixed64(h.cluster_id);
 }
 
-/// Who was dialled.
+/// Of the node that was dialled.
 struct welcome {
   std::string node;
   std::uint64_t cluster_id = 0;

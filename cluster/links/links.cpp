@@ -80,7 +80,10 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
         if (delayed_.size() == 1) net::post(engine_.io, [self = shared_from_this()] { self->send_delayed(); });
         return true;
       }
-      if (!state_.up || !queue_.push(channel, std::move(message))) return ++state_.messages_dropped, false;
+      if (!state_.up || !queue_.push(channel, std::move(message))) {
+        ++state_.messages_dropped;
+        return false;
+      }
       if (std::exchange(writes_, true)) return true;
     }
     net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });

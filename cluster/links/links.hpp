@@ -32,7 +32,7 @@ struct link_fault {
   std::chrono::milliseconds delay_min{0}, delay_max{0};  ///< of each message; none overtakes another
 };
 
-/// Who this node is.
+/// This node, as it names itself to others.
 struct link_owner {
   std::string cluster, system;      ///< as on every other node: anybody else is refused
   std::string node;                 ///< the name by which the others know it
@@ -101,6 +101,7 @@ class link_port {
 std::unique_ptr<link_port> open_links(const link_settings& settings, const link_owner& owner, link_events events);
 
 /// The links of a node whose shards share them. Each shard has channels, files and peers of its own, and sees nothing of the others.
+/// Thread-safe.
 class shared_links : public std::enable_shared_from_this<shared_links> {
  public:
   /// As of open_links().
