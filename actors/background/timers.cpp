@@ -94,7 +94,6 @@ class timer_service : public base_actor {
       const auto written = shared_.journal.append({.record = r});
       if (!written) return;
       --shared_.contexts[m->to.context].outbox;  // dispatch counts it again, under its new name
-      if (m->compensating) shared_.dispatcher.compensated(m->ref);
       shared_.dispatcher.dispatch(written->messages.front());
     }
     arm();

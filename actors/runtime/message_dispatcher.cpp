@@ -151,7 +151,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++shared_.waiting_in(m.ref.where);
   if (storage::leaves_for(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
-  if (m.compensating) count_compensation(m.ref, m.to, m.payload);
+  if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due
   if (m.due_ms <= 0 && m.ref.where.partition != storage::notification_partition) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.notifier(m.to.context);
   send_to(receiver.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));

@@ -302,6 +302,21 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("poison: given an undo that sets a timer, then nothing counts as under way before it is due, nor after a restart") {
+  poison_node n;
+  const auto id = n.opened();
+  fault once("replied:with a timer", 1);
+  (void)n.send("account", id, transfer{7, "with a timer", "l"});
+  n.advance(milliseconds(1000));
+  REQUIRE(n.rows_in(storage::table::timers) == 1);
+  CHECK(n.shared().dispatcher.compensations() == 0);
+
+  n.crash();
+  n.advance(std::chrono::minutes(2));
+  CHECK(n.rows_in(storage::table::timers) == 0);
+  CHECK(n.shared().dispatcher.compensations() == 0);
+}
+
 TEST_CASE("poison: given an event that throws while it is folded, then nothing is recorded and the caller is told, the aggregate goes on") {
   poison_node n;
   const auto id = n.opened();

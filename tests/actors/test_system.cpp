@@ -1,5 +1,5 @@
-#include "behaviors/core/system_builder.hpp"
 #include "tests/actors/test_system.hpp"
+#include "behaviors/core/system_builder.hpp"
 
 namespace crema::testing {
 
@@ -67,6 +67,7 @@ result<outcome> decide(const ledger& s, const unbook& c, const given& g) {
   trip("unbook", c.tag);
   if (c.tag.rfind("deep", 0) == 0 && !g.reply<noted>()) return ask(note{0, "undone"}).at(99);  // an undo that needs a partner itself
   if (!g.exists || s.sum < c.amt) return rejection::conflict("The ledger does not hold that.");
+  if (c.tag == "with a timer") return record_event(unbooked{c.ledger, c.amt}).then_after(std::chrono::minutes(1), look_over{c.ledger});
   return record_event(unbooked{c.ledger, c.amt});
 }
 
