@@ -19,7 +19,7 @@
 #include "actors/view_copier.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"

@@ -4,8 +4,8 @@
 
 #include "actors/node.hpp"
 #include "actors/runtime/services.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
 

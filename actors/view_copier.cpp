@@ -6,7 +6,7 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 
 namespace crema::actors {
 

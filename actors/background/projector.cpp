@@ -8,7 +8,7 @@
 
 #include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::actors {

@@ -6,7 +6,7 @@
 
 #include "actors/background/background.hpp"
 #include "actors/runtime/inbox.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

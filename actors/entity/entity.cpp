@@ -225,7 +225,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
     const auto g = shared_.circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
-      await_reference_data(std::move(d));
+      await_reference_data(d);
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));

@@ -5,11 +5,14 @@
 // message. While a decision waits for partners, later messages wait here, in order, up to mailbox_max.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <list>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"

@@ -156,7 +156,7 @@ class active_entities {
     by_use_.clear();
   }
 
-  /// Passivates those that were not used for long.
+  /// Passivates those that were not used for long. One that is not idle goes to the back, so each is looked at once.
   void sweep() {
     const auto now = shared_.time.steady_ms();
     while (!by_use_.empty()) {
@@ -256,15 +256,15 @@ class active_entities {
   void count_active() {
     const auto more = std::ssize(slots_) - std::exchange(counted_, std::ssize(slots_));
     if (more == 0) return;
-    shared_.awake += more;
-    shared_.contexts[context_.index].awake += more;
-    shared_.contexts[context_.index].awake_in[guard_.where.partition] += more;
+    shared_.active += more;
+    shared_.contexts[context_.index].active += more;
+    shared_.contexts[context_.index].active_in[guard_.where.partition] += more;
   }
 
   // ---- passivation
 
   bool too_many_active() const {
-    return shared_.awake.load() + std::ssize(slots_) - counted_ >
+    return shared_.active.load() + std::ssize(slots_) - counted_ >
            static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
   }
 
@@ -474,7 +474,7 @@ class partition_supervisor : public base_actor {
       return give_up(std::move(d), std::string("who has the key cannot be read: ") + e.what());
     }
     const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
-    if (d->kind == delivery_kind::request && shared_.awake.load() > limit + limit / 2 && !entities_.contains(id))
+    if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
       return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
     d->to.id = id;
     d->epoch = guard_.epoch;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -122,7 +123,7 @@ class bulkhead : public base_actor {
       if (d->deadline_ms > now)
         pass(std::move(d), now);
       else
-        shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
+        refuse_as_late(*d);
     }
     publish();
   }
@@ -146,7 +147,7 @@ class bulkhead : public base_actor {
     if (a_waiting_one_is_late) {
       std::erase_if(waiting_, [&](const delivery_ptr& d) {
         if (d->deadline_ms > now) return false;
-        shared_.dispatcher.refuse(*d, rejection::timed_out("'" + context_.name + "' had no place in time."));
+        refuse_as_late(*d);
         return true;
       });
       publish();
@@ -168,6 +169,8 @@ class bulkhead : public base_actor {
     refused_counter_.add();
     shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
   }
+
+  void refuse_as_late(delivery& d) { shared_.dispatcher.refuse(d, rejection::timed_out("'" + context_.name + "' had no place in time.")); }
 
   telemetry::counter counter_of(const char* result) const {
     return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks by how they ended",

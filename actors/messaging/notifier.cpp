@@ -15,8 +15,8 @@
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/text.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

@@ -10,7 +10,7 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/services.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -79,7 +79,7 @@ json children_of(const std::string& path, const std::map<std::string, supervisio
     if (!below.starts_with(path + "/")) continue;
     const auto name = below.substr(path.size() + 1);
     auto j = json_of(name, child);
-    if (name.starts_with(partition)) j["awake"] = s.awake_in[std::stoul(name.substr(partition.size()))].load();
+    if (name.starts_with(partition)) j["awake"] = s.active_in[std::stoul(name.substr(partition.size()))].load();
     children.push_back(std::move(j));
   }
   return children;
@@ -172,7 +172,7 @@ json supervisors_report(const services& shared) {
       const auto& s = shared.contexts[c->index];
       add_strategy(child, shared.board.failures_of(path + "/"), shared.settings, now);
       child["running"] = s.running.load();
-      child["awake"] = s.awake.load();
+      child["awake"] = s.active.load();
       child["mailbox"] = s.mailbox.load();
       child["entityAndChildRestarts"] = s.restarts.load();
       child["children"] = children_of(path, board, s);
@@ -193,7 +193,7 @@ json contexts_report(const services& shared) {
     const auto* state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
     all.push_back({{"name", c.name},
                    {"state", state},
-                   {"awake", s.awake.load()},
+                   {"awake", s.active.load()},
                    {"outbox", s.all_waiting()},
                    {"mailbox", s.mailbox.load()},
                    {"restarts", s.restarts.load()},
@@ -239,7 +239,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   for (const auto& context : shared.system.contexts) {
     const auto& c = shared.contexts[context.index];
     const telemetry::labels of{{"context", context.name}};
-    gauge("crema_context_awake", "Aggregates in memory, by context", value_of(c.awake), of);
+    gauge("crema_context_awake", "Aggregates in memory, by context", value_of(c.active), of);
     gauge("crema_mailbox_depth", "Messages on their way or waiting, by context", value_of(c.mailbox), of);
     gauge(
         "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.all_waiting(); }, of);
@@ -253,7 +253,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     gauge("crema_bulkhead_in_flight", "Asks being handled", value_of(c.bulkhead.in_flight), of);
     gauge("crema_bulkhead_queued", "Asks waiting for a place", value_of(c.bulkhead.queued), of);
   }
-  gauge("crema_awake_aggregates", "Aggregates in memory", value_of(shared.awake));
+  gauge("crema_awake_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_undos_failing", "Undos that failed often and are tried again", [&shared] { return shared.undos.stuck(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));

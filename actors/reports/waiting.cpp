@@ -10,7 +10,7 @@
 #include "actors/runtime/inbox.hpp"
 #include "actors/runtime/services.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

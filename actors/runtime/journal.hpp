@@ -25,8 +25,8 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 
 namespace crema::actors {
 

@@ -1,7 +1,7 @@
 #include "actors/runtime/services.hpp"
 
 #include "base/telemetry/log.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -41,7 +41,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
     auto& status = contexts[c.index];
     status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.index)).value_or(0);
     status.recorded.add_all_up_to(status.last_id);
-    status.awake_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
+    status.active_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
     status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);
     const auto known = s.contexts.find(c.name);
     context_settings_.push_back(known == s.contexts.end() ? context_settings{} : known->second);

@@ -25,6 +25,7 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/pending.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
@@ -68,11 +69,11 @@ struct bulkhead_status {
 struct context_status {
   std::atomic<bool> running{false};
   std::atomic<bool> has_run{false};  ///< in this life of the node: until then it is starting, not stopped
-  std::atomic<std::int64_t> awake{0};
-  std::vector<std::atomic<std::int64_t>> awake_in;  ///< by partition
-  std::atomic<std::int64_t> mailbox{0};             ///< deliveries on their way or waiting
-  std::atomic<std::int64_t> outbox{0};              ///< durable messages whose consumption is not on disk yet
-  std::vector<std::atomic<std::int64_t>> leaving;   ///< … and of those that leave for this context elsewhere, by shard
+  std::atomic<std::int64_t> active{0};
+  std::vector<std::atomic<std::int64_t>> active_in;  ///< by partition
+  std::atomic<std::int64_t> mailbox{0};              ///< deliveries on their way or waiting
+  std::atomic<std::int64_t> outbox{0};               ///< durable messages whose consumption is not on disk yet
+  std::vector<std::atomic<std::int64_t>> leaving;    ///< … and of those that leave for this context elsewhere, by shard
   std::atomic<std::uint64_t> restarts{0};
   std::atomic<std::uint64_t> dead_letters{0};
   std::atomic<std::uint64_t> failing_receivers{0};      ///< of notifications: that could not be told lately …
@@ -183,7 +184,7 @@ struct services {
   counted_books books;
   std::atomic<bool> closing{false};
   // What is written with each order has a cache line to itself.
-  alignas(64) std::atomic<std::int64_t> awake{0};
+  alignas(64) std::atomic<std::int64_t> active{0};
   alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests of the front door
   alignas(64) telemetry::counter rejected_messages;
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "behaviors/cafeteria/order.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::bench {

@@ -6,7 +6,7 @@
 #include "cluster/host/shard_host.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {

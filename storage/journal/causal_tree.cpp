@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
 

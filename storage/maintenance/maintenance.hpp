@@ -15,7 +15,7 @@
 
 #include "behaviors/core/declaration.hpp"
 #include "behaviors/core/placement.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/forget.hpp"
 #include "storage/store.hpp"
 

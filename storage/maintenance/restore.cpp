@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/tables/format.hpp"

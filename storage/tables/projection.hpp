@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 
 // How far the pages of one history have come. Only this file looks into it.

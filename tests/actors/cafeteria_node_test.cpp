@@ -288,9 +288,9 @@ TEST_CASE("node: given idle aggregates, when time passes, then they sleep, and w
   stepped_node n(crema::cafeteria::cafeteria(), s);
   n.run_until_idle();
   (void)n.ask("order", {}, coffee());
-  CHECK(n.node().shared().awake > 0);
+  CHECK(n.node().shared().active > 0);
   n.advance(milliseconds(2500));
-  CHECK(n.node().shared().awake == 0);
+  CHECK(n.node().shared().active == 0);
   CHECK_FALSE(n.ask("order", 1, cancel_order{}).refused);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 0);
 }
@@ -301,9 +301,9 @@ TEST_CASE("node: given more aggregates than may be awake, when orders come, then
   stepped_node n(crema::cafeteria::cafeteria(), s);
   n.run_until_idle();
   for (int i = 0; i < 200; ++i) CHECK_FALSE(n.ask("order", {}, coffee(1)).refused);
-  CHECK(n.shared().awake <= 192);
+  CHECK(n.shared().active <= 192);
   n.advance(milliseconds(1000));
-  CHECK(n.shared().awake <= 128);
+  CHECK(n.shared().active <= 128);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 200);
 }
 

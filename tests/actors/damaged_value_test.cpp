@@ -37,7 +37,7 @@ struct node_on_damage : stepped_node {
   // Nobody is awake who would know better than the disk.
   void fall_asleep() {
     advance(milliseconds(1500));
-    REQUIRE(shared().awake.load() == 0);
+    REQUIRE(shared().active.load() == 0);
   }
   rejection_kind refusal_of(const std::shared_ptr<pending>& p) {
     advance(milliseconds(3000));

@@ -61,7 +61,7 @@ TEST_CASE(
   for (int i = 0; i < 10; ++i) all.push_back(n.send("account", {}, transfer{1, "t", i % 2 == 0 ? "even" : "odd"}));
   n.run_until_idle();
   n.advance(milliseconds(2000));  // all asleep
-  CHECK(n.shared().awake == 0);
+  CHECK(n.shared().active == 0);
   for (int i = 0; i < 2; ++i) all.push_back(n.send("account", {}, transfer{1, "t", i % 2 == 0 ? "even" : "odd"}));
   n.crash();
   n.run_until_idle();
@@ -150,11 +150,11 @@ TEST_CASE("entity: given chains under way, when their aggregates would be put to
   for (int i = 0; i < 5; ++i) all.push_back(n.send("account", {}, transfer{1, "t", "l" + std::to_string(i)}));
   n.run_until_idle();
   n.advance(milliseconds(1400));
-  CHECK(n.shared().awake >= 5);
+  CHECK(n.shared().active >= 5);
   n.advance(milliseconds(200));
   CHECK(count_ok(all) == 5);
   n.advance(milliseconds(2000));
-  CHECK(n.shared().awake == 0);
+  CHECK(n.shared().active == 0);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -291,7 +291,7 @@ TEST_CASE("limits: given idle aggregates, when as many are awake as are kept, th
   s.partitions = 1;
   s.kept_awake_max = 8;
   plain_node n(s);
-  const auto awake = [&] { return n.shared().awake.load(); };
+  const auto awake = [&] { return n.shared().active.load(); };
   std::uint64_t placed = 0;
   while (awake() < 8) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "t" + std::to_string(++placed)}).refused);
   CHECK(awake() == 8);
@@ -311,10 +311,10 @@ TEST_CASE("limits: given more at work than are kept awake, when all of them wait
   answers all;
   for (int i = 0; i < 40; ++i) all.push_back(n.send("account", {}, transfer{1, "t", "l" + std::to_string(i)}));
   n.run_until_idle();
-  CHECK(n.shared().awake >= 40);
+  CHECK(n.shared().active >= 40);
   n.advance(milliseconds(3000));
   CHECK(count_ok(all) == 40);
-  CHECK(n.shared().awake <= 4);
+  CHECK(n.shared().active <= 4);
   check_at_rest(n);
 }
 
@@ -330,11 +330,11 @@ TEST_CASE(
     all.push_back(n.send("account", {}, transfer{1, "t", "l" + std::to_string(i)}));
     n.run_until_idle();
   }
-  CHECK(n.shared().awake >= 6);
+  CHECK(n.shared().active >= 6);
   CHECK(all.back()->answers == 1);
   CHECK(all.back()->answer->refused->kind == rejection_kind::overloaded);
   n.advance(milliseconds(3000));
-  CHECK(n.shared().awake <= 4);
+  CHECK(n.shared().active <= 4);
   CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   check_at_rest(n);
 }

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "behaviors/systems.hpp"
-#include "storage/journal/journal.hpp"
 #include "storage/journal/record.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"

@@ -7,7 +7,7 @@
 
 #include "behaviors/core/book_sums.hpp"
 #include "behaviors/core/json.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"
 

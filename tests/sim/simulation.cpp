@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "tests/sim/checks.hpp"
 #include "tests/sim/people.hpp"
 #include "tests/sim/sites/site.hpp"

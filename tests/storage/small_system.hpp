@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "behaviors/core/system_builder.hpp"
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"

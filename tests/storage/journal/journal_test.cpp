@@ -1,5 +1,5 @@
 // The log writer and reader, and the queries on what they wrote.
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
 #include <catch2/catch.hpp>

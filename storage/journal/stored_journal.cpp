@@ -1,4 +1,4 @@
-#include "storage/journal/journal.hpp"
+#include "storage/journal/stored_journal.hpp"
 
 #include <zstd.h>
 
