@@ -202,7 +202,7 @@ void serve_until_signal(const cli::serve_options& options, const process::signal
   telemetry::start_logging(settings.log);  // only now: another process's directory has its own log files
   warn_of_few_descriptors(settings, descriptors);
   if (settings.http.insecure)
-    telemetry::log(level::warn, "security.insecure: whoever reaches the port may do everything; something in front must check");
+    telemetry::log(level::warn, "security.insecure: any client that reaches the port may do everything; something in front must check");
   const auto& tokens = settings.http.tokens;
   const auto keys =
       tokens.keys_url.empty() ? nullptr : std::make_unique<commands::issuer_keys>(tokens.keys_url, directory / "issuer-keys.json");

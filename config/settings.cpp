@@ -260,11 +260,12 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.event_streams_max, "http.eventStreamsMax", integer(0, 100000), "Event streams (SSE, NDJSON with follow) open at the same time.");
   bind(s.open_per_client_max, "http.openPerClientMax", integer(0, 1000000),
        "Requests under way and event streams that one client may have open at the same time. A client is a person, or an address where "
-       "nobody is asked who he is. Above it, they are refused (429). 0: no limit.");
+       "no token is asked for. Above it, they are refused (429). 0: no limit.");
   bind(s.event_heartbeat_ms, "http.sseHeartbeatMs", integer(100, 10 * minute_ms, "ms"),
        "How often a silent event stream gets a sign of life: a comment in SSE, an empty line in NDJSON.");
   bind(s.tokens.keys_file, "security.keysFile", text(),
-       "JSON Web Key Set with the public keys of who issues tokens. Then nobody gets in without one. SIGHUP reads it again. Empty: whoever "
+       "JSON Web Key Set with the public keys of the issuer of tokens. Then nobody gets in without one. SIGHUP reads it again. Empty: any "
+       "client that "
        "reaches the port may do everything but manage.");
   bind(s.tokens.keys_url, "security.keysUrl", http_url(),
        "Where such a set is fetched from, instead: the issuer's jwks_uri. The last one is kept while it does not answer.");
@@ -363,7 +364,7 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.links.advertise, "cluster.advertise", text(),
        "What other nodes are told instead, where they reach it by another address. Empty: cluster.listen.");
   bind(s.links.tls, "cluster.tls", boolean(),
-       "Whether nodes show each other certificates and encrypt what they say. false: whoever reaches cluster.listen is let in.");
+       "Whether nodes show each other certificates and encrypt what they say. false: any program that reaches cluster.listen is accepted.");
   bind(s.links.certificate_file, "cluster.certificateFile", text(), "This node's certificate, in PEM.");
   bind(s.links.key_file, "cluster.keyFile", text(), "Its key, in PEM.");
   bind(s.links.authority_file, "cluster.authorityFile", text(),

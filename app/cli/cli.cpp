@@ -314,8 +314,8 @@ class command_line {
 
   // What a token or a key says of its owner.
   void take_identity(CLI::App& c) {
-    c.add_option("--role", args_.roles, "What he is: customer, barista, manager, operator …")->required()->allow_extra_args(false);
-    c.add_option("--claim", args_.claims, "What is his own, as the fields are called")
+    c.add_option("--role", args_.roles, "A role: customer, barista, manager, operator …")->required()->allow_extra_args(false);
+    c.add_option("--claim", args_.claims, "What the person owns, as the fields are called")
         ->type_name("NAME=VALUE")
         ->allow_extra_args(false)
         ->check([](const std::string& text) { return config::is_assignment(text) ? std::string() : text + " is not NAME=VALUE"; });

@@ -55,7 +55,7 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
   const auto why = fetch(changed);
   if (why.empty()) return;
   if (!std::filesystem::exists(file_)) throw std::runtime_error("security.keysUrl: no keys come from " + url_ + " (" + why + ").");
-  telemetry::log(telemetry::level::warn, "who issues tokens does not answer; the keys of last time stay", {{"url", url_}, {"why", why}});
+  telemetry::log(telemetry::level::warn, "the issuer of tokens does not answer; the keys of last time stay", {{"url", url_}, {"why", why}});
 }
 
 std::string issuer_keys::fetch(bool& changed) const {

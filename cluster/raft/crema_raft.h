@@ -1,7 +1,7 @@
 // The C ABI of this crate: raft-rs as a state machine. Its one caller is cluster/consensus.cpp, where everything is explained; keep this
 // file and src/lib.rs alike.
 //
-// Bytes and arrays belong to whoever passes them, and live until the next call for the same replica.
+// Bytes and arrays belong to the side that passes them, and live until the next call for the same replica.
 #pragma once
 
 #include <stddef.h>

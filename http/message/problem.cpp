@@ -26,8 +26,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "This server changes something only for a request that has an Idempotency-Key, and this one has none. Nothing was done.",
      "Send an `Idempotency-Key` of 1 to 255 printable ASCII characters: a new one for each new request, and the same one if you repeat a "
      "request. Operators: http.requireIdempotencyKey."},
-    {unauthorized, "unauthorized", 401, "Unauthorized",
-     "Who sends the request has to say who he is, by a token. The request had none, or one that does not count.",
+    {unauthorized, "unauthorized", 401, "Unauthorized", "The request needs a token. It had none, or one that does not count.",
      "Send `Authorization: Bearer <token>`. Management: with the value of http.managementToken, or a token of the role "
      "operator. Operators: security.keysFile, and docs/access.md."},
     {forbidden, "forbidden", 403, "Forbidden",
@@ -93,7 +92,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "No answer came within the time limit. The request may have been carried out or not.",
      "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first."},
     {issuer_away, "issuer-away", 503, "The issuer is away",
-     "Who issues tokens (security.issuer) gave no answer that somebody could sign in with.",
+     "The issuer of tokens (security.issuer) gave no answer that somebody could sign in with.",
      "Try again, or sign in with a token. Operators: the log says what the issuer answered."},
     {timed_out, "timed-out", 504, "A partner timed out",
      "Another context that this request needs did not answer in time. Steps that were taken for the request are undone.",

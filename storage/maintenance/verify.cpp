@@ -221,7 +221,7 @@ class log_check {
       const auto allocated = read_number(in_.now, table::meta, counter_key(context)).value_or(0);
       if (allocated < highest)
         in_.fault("The counter of " + in_.name_of(context, highest) + " stands at " + std::to_string(allocated) +
-                  ": that number would be dealt again.");
+                  ": that number would be allocated again.");
     }
   }
 

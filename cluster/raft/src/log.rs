@@ -1,7 +1,7 @@
 //! What raft-rs asks of a log, answered from memory: the latest entries, and the terms of all.
 //!
 //! Whatever was not handed out as committed yet is here, so raft-rs never waits for a disk. Of the rest, only the latest `recent_bytes_max` are.
-//! Whoever lags behind them makes a wish, which the owner of the replica grants from the log on its disk, or with a snapshot.
+//! A follower that lags behind them makes a wish, which the owner of the replica grants from the log on its disk, or with a snapshot.
 
 use std::cell::Cell;
 use std::collections::VecDeque;

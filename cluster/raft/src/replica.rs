@@ -377,7 +377,7 @@ impl Replica {
         }
     }
 
-    /// Whoever waits for what has come is sent it at once.
+    /// A follower that waits for what has come is sent it at once.
     pub fn supply_entries(&mut self, entries: Vec<Entry>) {
         self.node.mut_store().supply(entries);
         self.send_what_is_there();

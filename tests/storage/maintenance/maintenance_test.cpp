@@ -262,7 +262,8 @@ const std::vector<corruption> corruptions{
      },
      "Dead letter 999 is not in the journal"},
     {"a counter that would deal a number again",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, counter_key(cups), number_key(2)); }); }, "would be dealt again"},
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, counter_key(cups), number_key(2)); }); },
+     "would be allocated again"},
     {"a view row is lost",
      [](store& s) {
        const auto e = first_of(s, table::views);
