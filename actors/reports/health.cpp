@@ -1,8 +1,7 @@
-// How a node is doing: health, circuit breakers, the supervision tree, contexts, books, and the metrics that are sampled.
+// How a node is doing: health, circuit breakers, the supervision tree, contexts and books.
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
@@ -220,65 +219,6 @@ json books_report(services& shared) {
           {"behind", committed - std::min(committed, seen.position)},
           {"pendingSeconds", shared.settings.books_pending.count()},
           {"books", std::move(books)}};
-}
-
-std::function<void()> metrics_sampler(services& shared, const guarded_clock& time) {
-  std::vector<std::function<void()>> samplers;
-  const auto gauge = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
-    samplers.emplace_back([metric = shared.metrics.make_gauge(name, help, of), read] { metric.set(read()); });
-  };
-  // Shows as a counter what others count in a number of their own.
-  const auto counter = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
-    samplers.emplace_back([metric = shared.metrics.make_counter(name, help, of), read, shown = 0.0]() mutable {
-      const auto counted = read();
-      metric.add(counted - std::exchange(shown, counted));
-    });
-  };
-  const auto value_of = [](const auto& number) { return [&number] { return static_cast<double>(number.load()); }; };
-
-  for (const auto& context : shared.system.contexts) {
-    const auto& c = shared.contexts[context.index];
-    const telemetry::labels of{{"context", context.name}};
-    gauge("crema_context_awake", "Aggregates in memory, by context", value_of(c.active), of);
-    gauge("crema_mailbox_depth", "Messages on their way or waiting, by context", value_of(c.mailbox), of);
-    gauge(
-        "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.all_waiting(); }, of);
-    counter("crema_restarts_total", "Restarts since the start of the node, by context", value_of(c.restarts), of);
-    counter("crema_dead_letters_total", "Messages given up since the start of the node, by context", value_of(c.dead_letters), of);
-    gauge("crema_notification_receivers_failing", "Receivers of notifications who could not be told lately", value_of(c.failing_receivers),
-          of);
-    gauge("crema_notifications_waiting", "Notifications that wait until their receiver is tried again", value_of(c.waiting_for_receivers),
-          of);
-    gauge("crema_bulkhead_state", "0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
-    gauge("crema_bulkhead_in_flight", "Asks being handled", value_of(c.bulkhead.in_flight), of);
-    gauge("crema_bulkhead_queued", "Asks waiting for a place", value_of(c.bulkhead.queued), of);
-  }
-  gauge("crema_awake_aggregates", "Aggregates in memory", value_of(shared.active));
-  gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
-  gauge("crema_undos_failing", "Undos that failed often and are tried again", [&shared] { return shared.undos.stuck(); });
-  gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));
-  const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system
-  gauge("crema_store_memory_bytes", "What is in the log and not in the data file yet, in memory", [usage] { return usage->memory_bytes; });
-  counter("crema_scrubbed_bytes_total", "Stored bytes compared with their checksums", value_of(shared.scrub.bytes));
-  counter("crema_scrub_rounds_total", "How often all that is stored was compared", value_of(shared.scrub.rounds));
-  gauge("crema_damaged_values", "Stored values that the last scrub found damaged", value_of(shared.scrub.damaged));
-  counter("crema_clock_jumps_total", "Jumps of the machine's clock that the node followed", [&time] { return time.look().jumps; });
-  counter("crema_store_commits_waited_seconds_total", "Time that commits waited, as the data file could not take as much as came",
-          [usage] { return std::chrono::duration<double>(usage->commits_waited).count(); });
-  std::vector<telemetry::gauge> broken;  // by book
-  for (const auto& b : shared.system.books)
-    broken.push_back(shared.metrics.make_gauge("crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes",
-                                               {{"book", b.name}}));
-
-  return [&shared, usage, samplers, broken] {
-    try {
-      *usage = shared.store.usage();
-    } catch (const storage::storage_error&) {  // health says what is wrong with the disk
-    }
-    for (const auto& sample : samplers) sample();
-    const auto books = shared.books.look(shared.time.wall(), shared.settings.books_pending).books;
-    for (std::size_t i = 0; i < broken.size(); ++i) broken[i].set(static_cast<double>(books[i].broken + books[i].groups_broken));
-  };
 }
 
 }  // namespace crema::actors

@@ -1,4 +1,4 @@
-#include "actors/messaging/bulkhead.hpp"
+#include "actors/messaging/circuit_breaker.hpp"
 
 #include <catch2/catch.hpp>
 
