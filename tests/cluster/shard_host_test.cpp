@@ -5,11 +5,13 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <future>
 #include <iterator>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -42,8 +44,9 @@ std::string incompressible(std::size_t bytes) {
 
 struct hosted_node {
   hosted_node(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
-              const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas)
-      : host(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk)) {
+              const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas,
+              const std::function<host_parts(host_parts)>& adjust = std::identity())
+      : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk))) {
     const auto desk = std::make_shared<command_desk>(no_system, time, seed, [](const std::string&, const std::string&) {});
     const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
     host.start(desk, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false, {}, {}, {}, {}, {}}), metrics);
@@ -185,6 +188,64 @@ class three_nodes {
   std::vector<std::string> join_;  // those of the nodes that the cluster began with
   std::uint64_t seed_ = 0;
   std::map<std::string, std::unique_ptr<hosted_node>> nodes_;
+};
+
+/// What a test sees of a host's calls to its links. Called on the host's threads.
+struct link_calls {
+  std::function<void(const std::string& node)> remove_peer = [](const std::string&) {};
+  std::function<void(std::uint32_t channel, const std::string& message)> send = [](std::uint32_t, const std::string&) {};
+};
+
+/// The links of n1, which reach no other node.
+class scripted_links final : public link_port {
+ public:
+  explicit scripted_links(link_calls calls) : calls_(std::move(calls)) {}
+
+  std::string address() const override { return "here"; }
+  void set_cluster(std::uint64_t) override {}
+  void set_peer(const std::string&, const std::string&) override {}
+  void remove_peer(const std::string& node) override { calls_.remove_peer(node); }
+  void strike(const std::string&, const link_fault&) override {}
+  bool send(const std::string&, std::uint32_t channel, std::string message) override {
+    calls_.send(channel, message);
+    return true;
+  }
+  void send_file(const std::string&, const std::filesystem::path&, const std::string&, std::function<void(const std::string&)>) override {}
+  void reload_certificates() override {}
+  std::vector<link_state> state() const override { return {{.node = "here", .address = "here", .answers_as = "n1"}}; }
+  refusals refused() const override { return {}; }
+
+ private:
+  const link_calls calls_;
+};
+
+/// n1 leads a cluster of one. Each entry is flushed while it is applied, so its disk can stop the replica's thread in the middle of that.
+struct lone_leader {
+  explicit lone_leader(const link_calls& calls)
+      : node("n1", "here", {"here"}, 1000, directory.path / "n1", {}, 10, 0, [&](host_parts p) {
+          p.connect = [this, calls](link_events told) {
+            events = std::move(told);
+            return std::make_unique<scripted_links>(calls);
+          };
+          p.remove_after = {};
+          p.replica.storage.flush_beside = false;
+          p.replica.storage.flush_bytes = 0;
+          return p;
+        }) {
+    REQUIRE(eventually([this] { return node.host.takes_requests(); }));
+  }
+  void commit(const std::string& changes) {
+    REQUIRE(eventually([&] {
+      try {
+        node.host.commit(changes);
+        return true;
+      } catch (const storage::storage_error&) { return false; }  // its lead is just beginning
+    }));
+  }
+
+  const tests::temporary_directory directory;
+  link_events events;
+  hosted_node node;
 };
 
 }  // namespace
@@ -415,6 +476,60 @@ TEST_CASE("a node that lost its lead and is far behind takes another state only 
   CHECK(t.get(behind, "a") == "old");
   ended.set_value();
   CHECK(eventually([&] { return t.get(behind, "a") == "new"; }));
+}
+
+TEST_CASE("a leader that is asked for a read index while it applies an entry tells that entry, as its own readers see it already") {
+  std::optional<std::uint64_t> sent, told;  // by the replica's thread
+  lone_leader n1({.send = [&sent](std::uint32_t channel, const std::string& message) {
+    if (channel != read_channel) return;
+    wire::reader in(message);
+    (void)in.varint();  // the question
+    sent = in.varint();
+  }});
+  auto& host = n1.node.host;
+  // Any voter may ask, and n1 is the only one. Without a lease, the answer comes only later.
+  const auto ask_during_flush = [&] {
+    sent.reset();
+    n1.events.message("n1", read_channel, encode(std::uint64_t{1}));
+    if (!told) told = sent;
+    return storage::commit_fault{};
+  };
+  std::string changes;
+  storage::append_change(changes, {table::state, "a", "1"});
+  n1.commit(changes);
+
+  std::uint64_t applied_before = 0;
+  REQUIRE(eventually([&] {  // again where the lease has run out before the flush
+    std::promise<void> has_lease;
+    host.await_linearizable([&](const std::optional<rejection>&) { has_lease.set_value(); });
+    has_lease.get_future().wait();
+    applied_before = storage::read_place(*host.state().read()).value().index;
+    n1.node.disk->advise(ask_during_flush);
+    n1.commit(changes);
+    n1.node.disk->advise({});
+    return told.has_value();
+  }));
+  CHECK(*told > applied_before);
+}
+
+// Shared links tell of a message under the lock that remove_peer() takes, and the host then looks at its nodes: is the sender a voter?
+TEST_CASE("a host that waits for its links to drop a removed node lets other threads look at its nodes meanwhile") {
+  std::promise<void> dropping, dropped;
+  lone_leader n1({.remove_peer = [&](const std::string& node) {
+    if (node != "n2") return;
+    dropping.set_value();
+    dropped.get_future().wait_for(2 * patience);
+  }});
+  auto& host = n1.node.host;
+  n1.commit(put_node("n2", {2, "there"}));
+  REQUIRE(eventually([&] { return host.nodes().size() == 2; }));
+
+  n1.commit(erase_node("n2"));
+  REQUIRE(dropping.get_future().wait_for(patience) == std::future_status::ready);
+  const auto looked = std::async(std::launch::async, [&] { return host.nodes(); });
+  CHECK(looked.wait_for(patience) == std::future_status::ready);
+  dropped.set_value();
+  CHECK(eventually([&] { return host.nodes() == std::vector<std::string>{"n1"}; }));
 }
 
 }  // namespace crema::cluster::shard_host_test

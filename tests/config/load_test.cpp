@@ -194,6 +194,15 @@ TEST_CASE("settings: some must fit together") {
   }
 }
 
+TEST_CASE("settings: given cluster.replicas and one shard, then they are refused, and the message says what to set") {
+  const flag node{"cluster.node", "n1", "--node"}, replicas{"cluster.replicas", "3", "--set"};
+  const auto names_the_fix = Contains("the data are in one shard, so further nodes would have nothing to do: set cluster.shards, too");
+  CHECK_THAT(fault({{}, {}, {node, replicas}}), names_the_fix);
+  CHECK_THAT(fault({{}, {}, {node, replicas, {"cluster.shards", "1", "--set"}}}), names_the_fix);
+  CHECK(fault({{}, {}, {node, replicas, {"cluster.shards", "2", "--set"}}}) == "none");
+  CHECK(fault({{}, {}, {node, {"cluster.replicas", "0", "--set"}}}) == "none");
+}
+
 TEST_CASE("settings: a system gets what it declared, by its own names") {
   const auto v = load(sample_settings(), {{}, {}, {{"bar.autoShip", "false", "--set"}, {"bar.greeting", "Hello", "--set"}}});
   const auto own = settings_of(v, sample_system()).runtime.system;

@@ -1,5 +1,6 @@
 """Three nodes serve one system: any of them answers, and any of them may die."""
 
+import concurrent.futures
 import os
 import shlex
 import shutil
@@ -7,11 +8,12 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 
 import pytest
 import requests
 
-from cluster import Cluster
+from cluster import Cluster, answered
 from crema import (ANSWER_DEADLINE_S, BINARY, REPOSITORY, Node, drink_of, free_port, mypages, order_body, place, run, total,
                    wait_until)
 
@@ -258,6 +260,41 @@ def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
             wait_until(leader.is_ready, what="readiness")
         place(leader, phone)
     assert cluster.leader() is leader
+
+
+def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
+    """A node may say DOWN a second after it has lost its leader, and a busy machine may take that long. So only earlier answers count."""
+    grace_s = 0.9
+    nodes = list(cluster.nodes.values())
+
+    def order_at_each():
+        for node in nodes:
+            assert answered(lambda: node.post("/orders", json=order_body(phone))).status_code == 201
+
+    def downs_of(node, over, until):
+        downs = 0
+        with requests.Session() as probe:
+            probe.trust_env = False
+            while not over.wait(0.001):
+                status = probe.get(node.base + "/actuator/health/readiness", timeout=ANSWER_DEADLINE_S).status_code
+                if time.monotonic() >= until:
+                    break
+                downs += status != 200
+        return downs
+
+    for _ in range(4):
+        heir = cluster.name_of(cluster.followers()[0])
+        began, over = time.monotonic(), threading.Event()
+        order_at_each()  # so each node has had a leader since `began`
+        wait_until(lambda: all(node.is_ready() for node in nodes), 30, "readiness")
+        with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+            probes = [pool.submit(downs_of, node, over, began + grace_s) for node in nodes]
+            try:
+                wait_until(lambda: run("cluster", "lead", heir, "--url", nodes[0].base).returncode == 0, 30, f"{heir} leads")
+                order_at_each()
+            finally:
+                over.set()
+        assert [probe.result() for probe in probes] == [0, 0, 0]
 
 
 def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node, phone):

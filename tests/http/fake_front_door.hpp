@@ -129,13 +129,12 @@ class door final : public front_door {
     return at == rows.end() ? std::nullopt : std::optional(at->second);
   }
   result<page> list(collection_ref, const page_request& p) const override {
+    if (on_list) on_list();
     if (too_slow) throw query_refused({rejection_kind::overloaded, "It took too long; ask again.", {}, 1000});
-    last_page = p;
     return cut([](const cup&) { return true; }, p);
   }
   result<page> find(collection_ref from, const finder_declaration&, const std::vector<scalar>& arguments,
                     const page_request& p) const override {
-    last_page = p;
     const auto phone = std::string(std::get<std::string_view>(arguments.at(0)));
     auto found = cut([&](const cup& c) { return c.phone_number == phone; }, p);
     found.complete = found.total <= p.scan_limit;
@@ -176,7 +175,9 @@ class door final : public front_door {
     if (has_majority) go(std::nullopt);
   }
 
-  bool lags = false, has_majority = true;
+  bool queries_wait(std::optional<std::uint64_t>) const noexcept override { return is_elsewhere; }
+
+  bool lags = false, has_majority = true, is_elsewhere = false;
   std::atomic<int> awaited{0};
   bool too_slow = false;
   bool is_ready = true;
@@ -235,6 +236,7 @@ class door final : public front_door {
   mode how = mode::answer;
   std::function<void()> on_ask;                       ///< called first, on the asking thread
   std::function<void(const event_query&)> on_events;  ///< called first, on the reading thread
+  std::function<void()> on_list;                      ///< the same
   std::vector<nlohmann::json> injected;
   std::uint64_t last_fault = 0;
   backup_request wanted_backup;
@@ -251,6 +253,7 @@ class door final : public front_door {
   template <class Matches>
   page cut(Matches matches, const page_request& p) const {
     const std::lock_guard lock(mutex_);
+    last_page = p;
     page found;
     std::vector<stored_row> all;
     for (const std::pair<const std::uint64_t, stored_row>& entry : rows)

@@ -7,6 +7,7 @@
 #include <array>
 #include <catch2/catch.hpp>
 #include <future>
+#include <set>
 
 #include "http/server.hpp"
 #include "tests/http/fake_front_door.hpp"
@@ -660,6 +661,77 @@ TEST_CASE("server: given a reader of a long history that goes, then its history 
   held.release();
   s.it->stop();
   CHECK(held.pages() == 1);
+}
+
+namespace {
+
+/// Pages of a shard on another node: each waits here until the test lets one go.
+class remote_pages {
+ public:
+  void wait_for_other_node() {
+    std::unique_lock lock(mutex_);
+    const auto turn = begun_++;
+    threads_.insert(std::this_thread::get_id());
+    changed_.notify_all();
+    changed_.wait_for(lock, patience, [&] { return turn < released_; });
+  }
+  /// How many have begun, once they are at least `count`.
+  int begun(int count) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, patience, [&] { return begun_ >= count; });
+    return begun_;
+  }
+  void release(int count) {
+    const std::lock_guard lock(mutex_);
+    released_ += count;
+    changed_.notify_all();
+  }
+  std::size_t threads() {
+    const std::lock_guard lock(mutex_);
+    return threads_.size();
+  }
+
+ private:
+  static constexpr std::chrono::seconds patience{20};
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  int begun_ = 0, released_ = 0;
+  std::set<std::thread::id> threads_;
+};
+
+}  // namespace
+
+TEST_CASE("server: given http.remoteQueryThreads queries that wait for other nodes, then one more waits for its turn, and is answered") {
+  remote_pages pages;
+  running s;
+  s.settings.threads = 1;
+  s.settings.remote_query_threads = 2;
+  s.settings.request_read_timeout_ms = 20'000;
+  s.door.lags = s.door.is_elsewhere = true;
+  s.door.on_list = [&pages] { pages.wait_for_other_node(); };
+  const auto port = s.start();
+  client first(port), second(port), one_more(port), probe(port);
+  first.send(get("/cups"));
+  second.send(get("/cups"));
+  REQUIRE(pages.begun(2) == 2);
+
+  // The one io thread answers probes meanwhile. After two more of them, it has passed on a query that it has read.
+  one_more.send(get("/cups"));
+  int probes = 0;
+  const auto is_alive = [&] {
+    probe.send(get("/actuator/health/liveness"));
+    return probe.until("HTTP/1.1 200", ++probes);
+  };
+  while (s.door.awaited < 3 && probes < 500) REQUIRE(is_alive());
+  REQUIRE(s.door.awaited == 3);
+  REQUIRE((is_alive() && is_alive()));
+  CHECK(pages.begun(2) == 2);
+
+  pages.release(1);
+  CHECK(pages.begun(3) == 3);
+  CHECK(pages.threads() == 2);
+  pages.release(2);
+  for (auto* const c : {&first, &second, &one_more}) CHECK(c->until("HTTP/1.1 200"));
 }
 
 }  // namespace crema::http::server_test
