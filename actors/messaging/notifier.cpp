@@ -272,7 +272,7 @@ class notifier : public base_actor {
     auto due = failing_.take_due(shared_.time.steady_ms());
     if (!due) return false;
     if (auto message = read_again(due->second.ref))
-      post({std::move(due->second), std::move(message), true});
+      post({due->second, std::move(message), true});
     else
       on_recovered(due->first);
     return true;
@@ -290,7 +290,7 @@ class notifier : public base_actor {
     if (next.message) {
       in_hand_.insert(next.what.ref);
       if (failing_.rests(next.to()))
-        failing_.add(next.to(), std::move(next.what));
+        failing_.add(next.to(), next.what);
       else
         post(std::move(next));
     }
@@ -376,7 +376,7 @@ class notifier : public base_actor {
     // One more try before it is too old, whatever the receiver wishes.
     wait = std::min(wait, milliseconds(std::max<std::int64_t>(1, *l.what.recorded_ms + s.notify_age_max.count() - now_ms)));
     shared_.failed.add(l.what.ref, report.reason, now_ms + wait.count());
-    failing_.rest(to, std::move(l.what), now_ms + wait.count());
+    failing_.rest(to, l.what, now_ms + wait.count());
   }
 
   // Why it is not tried again, if so. A notification is as old as the record that put it, on disk: a restart does not make it younger.
@@ -398,7 +398,7 @@ class notifier : public base_actor {
     auto waited = failing_.recovered(receiver);
     for (auto at = waited.rbegin(); at != waited.rend(); ++at) {
       in_hand_.erase(at->ref);  // may be let go of and read again, as all that waits
-      waiting_.push_front({std::move(*at)});
+      waiting_.push_front({*at});
     }
   }
 

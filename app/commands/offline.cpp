@@ -157,7 +157,7 @@ int restore(const cli::restore_options& options) {
 }
 
 int recover(const config::values& settings, bool yes) {
-  const auto directory = settings.get_text("data.directory");
+  const auto& directory = settings.get_text("data.directory");
   if (!yes) {
     std::cout << "This makes the node whose data is in " << directory
               << " a cluster of one. Do so only when a majority of its cluster is lost for good:\nwhat the lost nodes had answered "

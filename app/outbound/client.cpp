@@ -242,7 +242,7 @@ class transfer {
 
   std::string trouble_of(CURLcode result) const {
     if (too_long_) return "the answer is too long";
-    const std::string why = error_[0] != '\0' ? error_ : curl_easy_strerror(result);
+    std::string why = error_[0] != '\0' ? error_ : curl_easy_strerror(result);
     switch (result) {
       case CURLE_OPERATION_TIMEDOUT: return "no answer in time, while " + doing();
       case CURLE_PEER_FAILED_VERIFICATION: {

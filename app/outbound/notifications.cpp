@@ -43,7 +43,7 @@ std::string decode_base64(std::string_view text) {
 }
 
 std::string read_key(std::string_view text) {
-  const auto key = text.starts_with(key_prefix) ? decode_base64(text.substr(key_prefix.size())) : std::string();
+  auto key = text.starts_with(key_prefix) ? decode_base64(text.substr(key_prefix.size())) : std::string();
   if (key.size() < key_bytes_min || key.size() > key_bytes_max)
     throw std::invalid_argument(
         "notify.webhookSecret: a key is whsec_ and 24 to 64 bytes in Base64; make one by: echo whsec_$(openssl rand -base64 32)");

@@ -15,7 +15,7 @@ result<outcome> decide(const payment& s, const approve_payment& c, const given& 
     return ask<count_sale>(c, month).undone_by<uncount_sale>(c, month, voided{true});
   }
   // The month is the one in which the sale was counted: between the two decisions it may have changed.
-  const yyyymm month = *counted;
+  const yyyymm& month = *counted;
   return record_event<payment_approved>(c, month, nearest_day(month, time_in_shop(g)), create_time{g.now},
                                         status{payment_status::payment_approved});
 }

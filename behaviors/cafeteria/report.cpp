@@ -8,8 +8,8 @@ namespace crema::cafeteria {
 namespace {
 
 // `sign`: 1 for a payment, -1 for its cancel.
-void count_in_day(rows<daily_sale>& all, const payment_facts& e, day_of_month paid, std::int64_t sign) {
-  if (paid.day_of_month == 0) paid = nearest_day(e, e.create_time);
+void count_in_day(rows<daily_sale>& all, const payment_facts& e, const day_of_month& recorded, std::int64_t sign) {
+  const auto paid = recorded.day_of_month != 0 ? recorded : nearest_day(e, e.create_time);
   const calendar_date day{std::stoi(e.yyyymm) * 100 + paid.day_of_month};
   auto row = all.last(daily_sale_finder, {std::int64_t{day.yyyymmdd}, e.product_name});
   if (!row) row = compose<daily_sale>(takings{e.yyyymm, day, e.product_name}, row_number{all.next_id()});

@@ -36,6 +36,7 @@ constexpr std::int64_t unzigzag(std::uint64_t v) noexcept {
 inline constexpr std::size_t varint_bytes_max = 10;
 /// Returns where it ends.
 [[gnu::always_inline]] inline char* write_varint(char* to, std::uint64_t v) noexcept {
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not see that writer::reserve() makes room
   for (; v >= 0x80; v >>= 7U) *to++ = static_cast<char>(v | 0x80U);
   *to = static_cast<char>(v);
   return to + 1;

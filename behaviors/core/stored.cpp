@@ -54,6 +54,7 @@ std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finde
     }
   }
   std::vector<stored_row> all;
+  all.reserve(groups.size());
   for (auto& [key, total] : groups) all.push_back({all.size() + 1, 0, value(type, std::move(total))});
   return all;
 }

@@ -44,12 +44,13 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
   auto all = shards.front();
   auto& problems = all["problems"];
   for (const auto& shard : shards) {
-    if (shard.at("leader") == "") all["status"] = "DOWN", all["leader"] = "";
+    if (shard.at("leader").get<std::string>().empty()) all.update({{"status", "DOWN"}, {"leader", ""}});
     for (const auto& problem : shard.at("problems"))
       if (std::find(problems.begin(), problems.end(), problem) == problems.end()) problems.push_back(problem);
   }
   for (auto& node : all["nodes"]) {
-    auto leads = nlohmann::json::array(), replicas = leads;
+    auto leads = nlohmann::json::array();
+    auto replicas = nlohmann::json::array();
     for (std::size_t shard = 0; shard < shards.size(); ++shard) {
       if (shards[shard].at("leader") == node.at("node")) leads.push_back(shard);
       for (const auto& same : shards[shard].at("nodes")) {
@@ -78,10 +79,11 @@ void sharded_door::ask(command_request request, answer_handler on_answer) {
   const auto& context = system().contexts[request.context];
   if (context.is_reference_data)
     on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { parts_.outlast_leases([=] { tell(a); }); };
-  if (request.id) return door_of(context.index, *request.id).ask(std::move(request), std::move(on_answer));
+  if (const auto id = request.id) return door_of(context.index, *id).ask(std::move(request), std::move(on_answer));
   const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
   const auto anywhere = [&] { return request.idempotency ? request.idempotency->key[0] : random_.next(); };
-  shards_[placed ? *placed : anywhere() % count()]->ask(std::move(request), std::move(on_answer));
+  auto& door = *shards_[placed ? *placed : anywhere() % count()];
+  door.ask(std::move(request), std::move(on_answer));
 }
 
 bool sharded_door::is_old(std::uint64_t id) const {
@@ -139,7 +141,7 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
     page counted;
     wanted.limit = 0;
     for (auto* const s : shards_) {
-      const auto part = ask(*s, wanted);
+      auto part = ask(*s, wanted);
       if (!part) return part;
       counted.total += part->total;
     }

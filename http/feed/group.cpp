@@ -14,7 +14,7 @@ std::size_t bytes_of(const assignment& a) noexcept { return a.bytes.size() + a.p
 
 // The names of its topics are copies from its metadata.
 std::size_t bytes_of(const member& m) noexcept {
-  auto bytes = sizeof m + m.client.size() + m.instance.size() + m.topics.size() * sizeof m.topics[0] + bytes_of(m.assigned);
+  auto bytes = sizeof m + m.client.size() + m.instance.size() + m.topics.size() * sizeof(std::string) + bytes_of(m.assigned);
   for (const auto& [name, metadata] : m.protocols) bytes += name.size() + 2 * metadata.size();
   return bytes;
 }

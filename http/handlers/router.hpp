@@ -83,9 +83,9 @@ struct action {
   std::uint64_t client = 0;    ///< a hash of who asks; 0: not known
 
   action() = default;
-  template <typename T>
-  requires std::constructible_from<decltype(what), T&&> action(T&& plan)
-      : what(std::forward<T>(plan)) {}  // so that a handler can return a response
+  /// Implicit, so that a handler can return a response.
+  template <typename T>  // NOLINTNEXTLINE(google-explicit-constructor,bugprone-forwarding-reference-overload)
+  requires std::constructible_from<decltype(what), T&&> action(T&& plan) : what(std::forward<T>(plan)) {}
 };
 
 /// A system on a server. All that it points to outlives the server.

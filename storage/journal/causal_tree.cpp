@@ -59,6 +59,7 @@ class shard_reader {
       beginnings.emplace(std::pair(begun->sequence, shard), begun);
     }
     std::vector<causal_step> roots;
+    roots.reserve(beginnings.size());
     for (const auto& [place, r] : beginnings) roots.push_back(shard_reader(all_, place.second).root(r));
     return roots;
   }

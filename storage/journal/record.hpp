@@ -113,7 +113,10 @@ struct dead_letter {
 template <class T>
 class boxed {
  public:
-  boxed& operator=(T v) { return one_ = {std::move(v)}, *this; }
+  boxed& operator=(T v) {
+    one_ = {std::move(v)};
+    return *this;
+  }
   explicit operator bool() const noexcept { return !one_.empty(); }
   const T& operator*() const noexcept { return one_.front(); }
   const T* operator->() const noexcept { return one_.data(); }

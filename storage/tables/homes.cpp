@@ -14,7 +14,7 @@ std::uint64_t homes::allocated_before(std::uint16_t context) const {
 }
 
 void homes::note_highest_old(const snapshot& now) const {
-  for (std::uint16_t context = 0; context < allocated_before_.size(); ++context)
+  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(allocated_before_.size()); ++context)
     allocated_before_[context] = read_number(now, table::meta, allocated_before_key(context)).value_or(0) + 1;
 }
 
@@ -33,7 +33,7 @@ shard_id homes::of(std::uint16_t context, std::uint64_t id) const {
 std::string homes::list_old(const snapshot& now, std::size_t contexts) {
   std::string out;
   const auto at = now.open(table::state);
-  for (std::uint16_t context = 0; context < contexts; ++context) {
+  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context) {
     const auto highest = read_number(now, table::meta, allocated_before_key(context)).value_or(0);
     std::string bits(highest / 8 + 1, '\0');
     for (const auto& where : {collection_ref{false, context}, archive_of(context)}) {

@@ -40,8 +40,8 @@ foreach(file ${check_files})
   list(APPEND tidy_stamps ${CMAKE_BINARY_DIR}/${stamp})
 endforeach()
 add_custom_target(check_tidy DEPENDS ${tidy_stamps})
-# clang cannot read what g++ has precompiled.
-add_custom_target(tidy_database COMMAND sed -E "s/-Winvalid-pch.*cmake_pch.hxx[^ ]* -o /-o /" compile_commands.json > tidy/compile_commands.json
+# clang cannot read what g++ has precompiled, and does not know all of its options for the optimiser.
+add_custom_target(tidy_database COMMAND sed -E "s/-Winvalid-pch.*cmake_pch.hxx[^ ]* -o /-o /; s/ (-f[a-z-]+|--param=[^ ]+)//g" compile_commands.json > tidy/compile_commands.json
                   BYPRODUCTS tidy/compile_commands.json VERBATIM)
 add_dependencies(check_tidy tidy_database)
 add_custom_target(check)

@@ -339,8 +339,7 @@ TEST_CASE("breakfast order: the odd names are answered, and the even ones accept
     CHECK(same(as<place_order>(*r), twenty));
   }
   const auto& type = type_of<place_order>();
-  CHECK(
-      invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}, {"foodCatalogId", 1}, {"customerid", 2}}), "foodcaltalogid"));
+  CHECK(invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}, {"foodCatalogId", 1}, {"customerid", 2}}), "foodcaltalogid"));
   CHECK(invalid(read_record(type, json{{"qty", 0}, {"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
   CHECK(invalid(read_record(type, json{{"foodcaltalogid", 1}, {"customerid", 2}}), "qty"));
   CHECK(invalid(read_record(type, json{{"qty", 20}, {"customerid", 2}}), "foodcaltalogid"));
