@@ -134,7 +134,7 @@ void decode_unreserved(std::string& target) {
     if (is_unreserved(c))
       out += static_cast<char>(c);
     else
-      (out += '%', out += hex[static_cast<std::size_t>(high)], out += hex[static_cast<std::size_t>(low)]);
+      out += {'%', hex[static_cast<std::size_t>(high)], hex[static_cast<std::size_t>(low)]};
     at += 3;
   }
   target.replace(0, path_end, out);

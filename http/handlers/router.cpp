@@ -89,7 +89,7 @@ site::site(const server_settings& its_settings, const mounted& m, doorkeeper& it
 
 bool site::reads_data(const request& r) const {
   if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;
-  const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /%6frders
+  const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /./orders
   return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
 }
 

@@ -9,7 +9,7 @@ namespace crema::replica_simulation_test {
 using crema::testing::run_replicas;
 
 TEST_CASE("replicas: given kills, power cuts, cut links and new members, then all have what was acknowledged, and none what was refused") {
-  const auto [first, last] = crema::testing::seeds(100);
+  const auto [first, last] = crema::testing::seeds(300);  // the power seldom goes just while a state is exchanged
   crema::testing::replicas_run all;
   for (auto seed = first; seed <= last; ++seed) {
     CAPTURE(seed);

@@ -369,8 +369,8 @@ TEST_CASE("server: given a cluster without a majority, when somebody reads what 
     CAPTURE(path);
     CHECK_FALSE(waits(path));
   }
-  for (const auto* path :
-       {"/cups", "/cups/", "/cups/1", "/%63ups/1", "/cups/1/events", "/cups/search/findByName?name=a", "/events?follow=false"}) {
+  for (const auto* path : {"/cups", "/cups/", "/cups/1", "/%63ups/1", "/./cups/1", "/cups/1/events", "/cups/search/findByName?name=a",
+                           "/events?follow=false"}) {
     CAPTURE(path);
     CHECK(waits(path));
   }
