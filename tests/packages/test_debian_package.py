@@ -81,8 +81,10 @@ class Machine:
         return wait_until(lambda: self.sh(f"{ORDER} || true"), 20, "an order")
 
     def end(self):
-        self.container.kill()
-        self.container.wait()
+        """By its init, whose end ends all of its processes. They would outlive systemd-nspawn, and write while their files are removed."""
+        if subprocess.run(["pkill", "-KILL", "-P", str(self.container.pid)]).returncode != 0:
+            self.container.kill()
+        self.container.wait(60)
 
 
 def blocks_of(page):
