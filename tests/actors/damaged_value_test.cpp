@@ -180,7 +180,7 @@ TEST_CASE("cached states: as many aggregates as runtime.cachedMax says come back
   auto s = settings();
   s.partitions = 1;
   s.kept_awake_max = 1;
-  s.cached_max = GENERATE(0U, 2U, 3U);
+  s.cached_max = GENERATE(0U, 2U, 3U, 100U);  // the last is never full, so nothing clears it
   const auto disk = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(test_system(), s, disk);
   n.run_until_idle();
@@ -192,7 +192,7 @@ TEST_CASE("cached states: as many aggregates as runtime.cachedMax says come back
   disk->damage(table::state, storage::row_key({false, accounts}, 1));
   const auto again = n.send("account", 1, deposit{1, "d"});
   n.run_until_idle();
-  CHECK((again->answers == 1 && !again->answer->refused) == (s.cached_max == 3));
+  CHECK((again->answers == 1 && !again->answer->refused) == (s.cached_max >= 3));
 }
 
 }  // namespace crema::damaged_value_test
