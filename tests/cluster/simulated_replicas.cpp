@@ -92,7 +92,7 @@ class replicated_shard {
     p.storage.log.kept_bytes = random_.one_in(2) ? 0 : 20'000;
     p.storage.log.ahead = p.storage.flush_beside = false;
     p.storage.new_log_id = random_.below(~std::uint64_t{0});
-    p.storage.flush_bytes = 10'000;
+    p.storage.flush_bytes = id % 2 == 1 ? 10'000 : 1'000'000;  // some keep most changes in their logs only
     p.storage.open_copy = [o](const fs::path& copy) {
       auto of = o;
       of.state.must_exist = true;
