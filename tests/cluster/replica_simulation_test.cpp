@@ -31,6 +31,11 @@ TEST_CASE("replicas: given kills, power cuts, cut links and new members, then al
   CHECK(all.offered_again > runs / 10);  // a copy that did not arrive
 }
 
+// Few seeds come to this. If the mutant copy-of-another-state survives, look for a new one with CREMA_SEEDS.
+TEST_CASE("replicas: given another copy of the state than the one that is offered, then it is not installed") {
+  CHECK(run_replicas(1341).fault == "");
+}
+
 TEST_CASE("replicas: given disks that only say that they have synced, then the simulation finds it") {
   std::uint64_t found = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) found += run_replicas(seed, true).fault.empty() ? 0 : 1;

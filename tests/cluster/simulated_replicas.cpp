@@ -156,7 +156,9 @@ class replicated_shard {
   void start(node& n) {
     guard(n, [&] {
       if (!n.made) {
-        fs::remove_all(directory_of(n.id));
+        std::error_code why;
+        fs::remove_all(directory_of(n.id), why);
+        if (why) throw storage_error(storage::storage_errc::io, why.message());  // the power may go here, too
         make_replica(parts_of(n.id), {});
         n.made = true;
       }
