@@ -248,4 +248,40 @@ TEST_CASE("consensus: given a leader and a follower, when a read is asked for, t
   CHECK(answers.front().index >= written.value());
 }
 
+TEST_CASE("consensus: given a follower that asks for a read again, then a late answer to its first question confirms no newer read") {
+  group g({1, 2, 3});
+  g[1].campaign();
+  g.settle();
+  std::vector<std::uint64_t> answered;
+  const auto sent_by = [&](replica_id id) {
+    std::vector<message> all;
+    while (const auto w = g[id].take_work()) {
+      for (const auto& r : w->reads) answered.push_back(r.read);
+      g[id].persisted(w->number);
+      for (const auto* const sent : {&w->send, &w->send_when_durable}) all.insert(all.end(), sent->begin(), sent->end());
+    }
+    return all;
+  };
+  const auto deliver = [&](const std::vector<message>& all) {
+    for (const auto& m : all) g[m.to].step(m.payload);
+  };
+  REQUIRE(g[2].read_index(5));
+  deliver(sent_by(2));
+  deliver(sent_by(1));
+  const auto late = sent_by(3);
+  deliver(sent_by(2));  // a majority: that read is over for the leader
+
+  REQUIRE(g[1].read_index(6));  // another one may lead by now
+  REQUIRE(g[2].read_index(5));
+  deliver(sent_by(2));
+  deliver(late);
+  const auto questions = sent_by(1);
+  CHECK(answered.empty());
+
+  deliver(questions);
+  deliver(sent_by(3));
+  sent_by(1);
+  CHECK(answered == std::vector<std::uint64_t>{6});
+}
+
 }  // namespace crema::cluster::consensus_test

@@ -54,12 +54,9 @@ pub struct Replica {
     /// Numbers of works: the last one of which something had to be made durable, and the last one of which it was.
     last_waiting: u64,
     last_persisted: u64,
+    reads_named: u64,
 }
 
-/// A leader knows reads by these bytes, also those of others, so they begin with who asks.
-fn name_of_read(id: u64, read: u64) -> Vec<u8> {
-    [id.to_le_bytes(), read.to_le_bytes()].concat()
-}
 fn read_of(name: &[u8]) -> Option<u64> {
     Some(u64::from_le_bytes(name.get(8..)?.try_into().ok()?))
 }
@@ -112,6 +109,7 @@ impl Replica {
             installing: None,
             last_waiting: 0,
             last_persisted: 0,
+            reads_named: 0,
         };
         replica.choose_time_out();
         replica
@@ -195,7 +193,7 @@ impl Replica {
     }
 
     pub fn step(&mut self, message: &[u8]) -> Heard {
-        let Ok(m) = Message::decode(message) else {
+        let Ok(mut m) = Message::decode(message) else {
             return Heard::OfNoUse;
         };
         if self.installing.is_some() || m.to != self.node.raft.id {
@@ -209,6 +207,12 @@ impl Replica {
         }
         if m.get_msg_type() == MessageType::MsgTimeoutNow && self.node.raft.state == StateRole::Follower {
             self.use_newest_members();
+        }
+        if m.get_msg_type() == MessageType::MsgReadIndex {
+            let Some(read) = m.entries.first().and_then(|e| read_of(&e.data)) else {
+                return Heard::OfNoUse;
+            };
+            m.entries[0].data = self.name_read(read);
         }
         let heard = self.node.step(m);
         if self.node.raft.raft_log.unstable.snapshot.is_some() {
@@ -357,9 +361,16 @@ impl Replica {
         if raft.leader_id == 0 || (self.is_leader() && !raft.commit_to_current_term()) {
             return false;
         }
-        let name = name_of_read(raft.id, read);
+        let name = self.name_read(read);
         self.node.read_index(name);
         true
+    }
+
+    /// A leader knows reads by these bytes, and a majority that confirms one confirms all before it. So a read that is asked for again gets a
+    /// new name: else a late answer to the first question would confirm reads that came since, perhaps after another leader's writes.
+    fn name_read(&mut self, read: u64) -> Vec<u8> {
+        self.reads_named += 1;
+        [self.reads_named.to_le_bytes(), read.to_le_bytes()].concat()
     }
 
     pub fn campaign(&mut self) {
