@@ -21,7 +21,7 @@ run_tests() {
 }
 
 # What only --all runs, by the names of the tests.
-rest='^(simulation: (1000|900|100 seeds of large)|web$|tools:|contract:replicas|containers$|packages$|kubernetes$|postgresql$|kafka$|crash$|bench$|readme|tutorial)'
+rest='^(simulation: (1000|900|300|100 seeds of large)|web$|tools:|contract:replicas|containers$|packages$|kubernetes$|postgresql$|kafka$|crash$|bench$|readme|tutorial)'
 
 say "Everyday tests: some 17 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 30 minutes more.}"
 "$source_dir/tools/install-deps.sh" test

@@ -95,8 +95,9 @@ add_test(NAME "simulation: 100 seeds of clusters" COMMAND crema-sim --nodes 3 --
 add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --seeds 1000)
 add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
 add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
+add_test(NAME "simulation: 300 seeds of shards on more nodes than replicas" COMMAND crema-sim --nodes 5 --shards 3 --seeds 300)
 set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters"
-  "simulation: 100 seeds of large clusters" PROPERTIES TIMEOUT 600)
+  "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 600)
 add_test(NAME "simulation: two processes come to the same hashes"
          COMMAND bash -c [=[diff <("$0" --seeds 50 --verbose | head -n 50) <("$0" --seeds 50 --verbose | head -n 50)]=] $<TARGET_FILE:crema-sim>)
 

@@ -88,25 +88,37 @@ class stretch {
   const steady::time_point began_ = steady::now();
 };
 
+void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
+  out << r.calls << " calls, " << r.kills << " kills, " << r.lost << " messages lost and " << r.doubled << " doubled on their way, "
+      << r.restored << " restores";
+  if (nodes > 1)
+    out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
+        << r.lost_disks << " disks lost";
+}
+
 std::optional<std::uint64_t> run_shards_campaign(const campaign& c, std::ostream& out) {
   const stretch time(c);
+  shards_plan plan{c.first, c.shards, c.nodes};
+  if (!c.broken_in_shards.empty()) plan.broken = shards_canaries.at(c.broken_in_shards);
+  if (plan.broken == shards_canary::hold_lease_too_long) plan.nodes = std::max<std::size_t>(3, c.nodes);
   shards_run all;
-  auto seed = c.first;
-  for (; time.has(seed); ++seed) {
-    const auto r = run_shards(seed, c.shards);
-    if (!r.found.none()) {
-      out << "seed " << seed << " fails:\n";
-      for (const auto& text : r.found.all()) out << "  " << text << '\n';
-      out << "again:  crema-sim --shards " << c.shards << " --replay " << seed << std::endl;
-      return seed;
+  for (; time.has(plan.seed); ++plan.seed) {
+    run_shards(plan, all);
+    if (!all.found.none()) {
+      out << "seed " << plan.seed << " fails:\n";
+      for (const auto& text : all.found.all()) out << "  " << text << '\n';
+      out << "again:  crema-sim --nodes " << plan.nodes << " --shards " << c.shards << " --replay " << plan.seed
+          << (plan.broken ? " --canary " : "") << c.broken_in_shards << std::endl;
+      return plan.seed;
     }
-    if (c.verbose)
-      out << "seed " << seed << ": " << r.calls << " calls, " << r.kills << " kills, " << r.lost << " lost, " << r.doubled << " doubled\n";
-    all.calls += r.calls, all.kills += r.kills, all.lost += r.lost, all.doubled += r.doubled, all.restored += r.restored;
+    if (!c.verbose) continue;
+    out << "up to seed " << plan.seed << ": ";
+    tell(out, all, plan.nodes);
+    out << std::endl;
   }
-  out << seed - c.first << " runs of " << c.shards << " shards, " << all.calls << " calls, " << all.kills << " kills, " << all.lost
-      << " messages lost and " << all.doubled << " doubled on their way, " << all.restored << " restores: all is well (" << std::fixed
-      << std::setprecision(1) << time.seconds() << " s)\n";
+  out << plan.seed - c.first << " runs of " << c.shards << " shards, ";
+  tell(out, all, plan.nodes);
+  out << ": all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
   return std::nullopt;
 }
 

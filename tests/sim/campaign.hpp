@@ -17,11 +17,12 @@ struct campaign {
   std::uint64_t twice_one_in = 10;   ///< so many runs are made twice, and must come to the same hash
   std::optional<fault_list> faults;  ///< instead of those that a seed draws
   std::optional<canary> broken;
-  bool on_files = false;  ///< all runs; else one in some
-  std::size_t nodes = 1;  ///< of a cluster, all runs
-  shard_id shards = 0;    ///< > 0: of the system whose every message crosses them (shards.hpp), in place of all others
-  bool verbose = false;   ///< a line for each run
-  bool journal = false;   ///< a line for each record of each run
+  bool on_files = false;         ///< all runs; else one in some
+  std::size_t nodes = 1;         ///< of a cluster, all runs
+  shard_id shards = 0;           ///< > 0: of the system whose every message crosses them (shards.hpp), in place of all others
+  std::string broken_in_shards;  ///< one of shards_canaries; empty: none
+  bool verbose = false;          ///< a line for each run
+  bool journal = false;          ///< a line for each record of each run
 };
 
 /// Whose turn a seed is. Throws std::invalid_argument where there is no such system.

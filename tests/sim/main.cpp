@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "tests/sim/campaign.hpp"
+#include "tests/sim/shards.hpp"
 
 namespace {
 
@@ -21,9 +22,11 @@ Examples:
   crema-sim --on-files --minutes 60               the same on files only
   crema-sim --nodes 3 --seeds 200                 whole clusters, with the network between them
   crema-sim --shards 3 --seeds 500                messages between shards, and restores into other numbers of them
+  crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
   crema-sim --canary consume-twice                breaks a rule on purpose: it must be found
+  crema-sim --shards 3 --canary forget-arrivals   the last four canaries are those of shards
 
 A fault is KIND@STEP:PICK: what, at which step of the schedule, and a number that chooses whom or for how long.
 Kinds: )";
@@ -58,18 +61,20 @@ int main(int argc, char** argv) {
   bool log = false;
   std::vector<std::string> systems;
   for (const auto& s : all_stories()) systems.emplace_back(s.system);
+  auto canaries = canary_names();
+  for (const auto& [name, rule] : shards_canaries) canaries.push_back(name);
   app.add_option("--system", c.system, "One system; without it the seeds take them in turn")->check(CLI::IsMember(systems));
   app.add_option("--seeds", seeds, "How many (N), or which (A-B); 1000 by default");
   app.add_option("--minutes", c.minutes, "Go on with further seeds until so many minutes are over")->check(CLI::Range(0, 100000));
   app.add_option("--replay", replay, "One seed, run twice")->excludes("--seeds", "--minutes");
   app.add_option("--faults", faults, "These faults instead of those that the seed draws; 'none' for none");
-  app.add_option("--canary", broken, "Break a rule on purpose")->check(CLI::IsMember(canary_names()));
+  app.add_option("--canary", broken, "Break a rule on purpose")->check(CLI::IsMember(canaries));
   app.add_flag("--on-files", c.on_files, "All runs on the store that nodes ship with, log and LMDB, on files that fail; else one in seven");
   app.add_option("--nodes", c.nodes, "All runs on clusters of so many nodes, with links that fail; 1 by default")
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_option("--shards", c.shards, "In place of the systems: one whose every message goes to another of so many shards")
       ->check(CLI::Range(2, 16))
-      ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes");
+      ->excludes("--system", "--faults", "--on-files");
   app.add_flag("--verbose", c.verbose, "A line for each run");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
   app.add_flag("--log", log, "What the nodes log, too (standard error)");
@@ -78,7 +83,10 @@ int main(int argc, char** argv) {
   try {
     if (!seeds.empty()) take_seeds(c, seeds);
     if (!faults.empty()) c.faults = parse_faults(faults);
-    if (!broken.empty()) c.broken = find_canary(broken);
+    if (!broken.empty() && shards_canaries.contains(broken) != (c.shards > 0))
+      throw std::invalid_argument("--canary " + broken + (c.shards > 0 ? " does not go with --shards" : " needs --shards"));
+    if (c.shards > 0) c.broken_in_shards = broken;
+    c.broken = find_canary(broken);
     if (replay > 0) {
       c.first = c.last = replay;
       c.twice_one_in = 1;

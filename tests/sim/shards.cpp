@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -11,8 +12,10 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/write_set.hpp"
 #include "tests/sim/canary.hpp"
 #include "tests/sim/checks.hpp"
+#include "tests/sim/shard_nodes.hpp"
 #include "tests/sim/sites/node_steps.hpp"
 #include "tests/support/chance.hpp"
 #include "tests/support/virtual_node.hpp"
@@ -65,22 +68,56 @@ system_declaration people_who_call() {
   return std::move(s).build();
 }
 
+// ---- a canary
+
+// A copy of a leader's state. Its commits return at once, and the other replicas hear of them later, or never.
+class store_ahead_of_majority final : public storage::wrapping_store {
+ public:
+  using proposer = std::function<void(std::string_view changes)>;
+  store_ahead_of_majority(const storage::store& state, proposer propose)
+      : wrapping_store(storage::make_memory_store()), propose_(std::move(propose)) {
+    copy_rows(state, *below_);
+  }
+  std::unique_ptr<storage::transaction> write() override { return std::make_unique<proposing>(below_->write(), propose_); }
+
+ private:
+  class proposing final : public storage::wrapping_transaction {
+   public:
+    proposing(std::unique_ptr<transaction> below, const proposer& propose) : wrapping_transaction(std::move(below)), propose_(propose) {}
+    void put(storage::table t, std::string_view key, std::string_view value) override { add({t, key, value}); }
+    void erase(storage::table t, std::string_view key) override { add({t, key, std::nullopt}); }
+    void commit() override {
+      below_->commit();
+      propose_(changes_);
+    }
+
+   private:
+    void add(const storage::change& c) {
+      storage::append_change(changes_, c);
+      storage::apply_change(*below_, c);
+    }
+    const proposer& propose_;
+    std::string changes_;
+  };
+  const proposer propose_;
+};
+
 // ---- the run
 
 const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
 class world {
  public:
-  world(std::uint64_t seed, shard_id shards, std::optional<shards_canary> broken)
-      : random_(seed), seed_(seed), partitions_(static_cast<std::uint16_t>(1 + random_.below(3))), broken_(broken) {
-    std::vector<std::unique_ptr<storage::store>> disks(shards);
+  world(const shards_plan& plan, shards_run& out)
+      : random_(plan.seed), plan_(plan), partitions_(static_cast<std::uint16_t>(1 + random_.below(3))), out_(out) {
+    std::vector<std::unique_ptr<storage::store>> disks(plan.shards);
     for (auto& d : disks) d = storage::make_memory_store();
     begin(std::move(disks));
   }
 
-  shards_run run() {
-    constexpr int steps = 4000;
-    const auto moves_at = random_.one_in(2) || broken_ == shards_canary::back_up_without_cut ? steps / 2 : 0;
+  void run() {
+    const int steps = nodes_ ? 2000 : 4000;  // with replicas, each commit takes time
+    const auto moves_at = random_.one_in(2) || plan_.broken == shards_canary::back_up_without_cut ? steps / 2 : 0;
     for (int step = 1; step <= steps; ++step) {
       if (random_.one_in(25)) ask();
       if (random_.one_in(200)) make_trouble();
@@ -88,17 +125,15 @@ class world {
       take_step();
     }
     links_fail_ = false;
-    constexpr std::int64_t rest_limit_ms = 60'000;
-    for (const auto end_ms = now_ms_ + rest_limit_ms; !rests() && now_ms_ < end_ms;) take_step();
-    out_.found.expect(rests(), "messages still wait");
-    if (out_.found.none()) check();
-    return std::move(out_);
+    if (nodes_) nodes_->mend();
+    await([this] { return rest_lacks(); });
+    check();
   }
 
  private:
   struct machine {
-    std::shared_ptr<storage::store> disk;
-    std::shared_ptr<sick_disk> sick;  // null: the disk is sound
+    std::shared_ptr<storage::store> disk;  // with replicas: the leader's state, while its actors run
+    std::shared_ptr<sick_disk> sick;       // null: the disk is sound
     std::unique_ptr<testing::virtual_node> node;
   };
   using pair = std::pair<std::uint64_t, std::uint64_t>;  // who says something to whom
@@ -115,21 +150,58 @@ class world {
     const auto shards = static_cast<shard_id>(disks.size());
     const auto state_of = [this](shard_id s) -> const storage::store& { return *machines_[s].disk; };
     homes_ = std::make_unique<storage::homes>(state_of, shards, people_who_call().contexts.size());
+    if (plan_.nodes > 1) {
+      // A shard without a leader cannot be asked.
+      homes_->learn(0, [&](shard_id s) { return storage::homes::list_old(*disks[s]->read(), people_who_call().contexts.size()); });
+      nodes_ = make_shard_nodes({random_.below(~std::uint64_t{0}), shards, plan_.nodes, plan_.broken}, disks, out_);
+    }
     for (shard_id shard = 0; shard < shards; ++shard) {
       auto& m = machines_.emplace_back();
-      m.disk = std::move(disks[shard]);
-      if (broken_ == shards_canary::send_before_durable) m.disk = m.sick = make_sick_disk(m.disk, canary::acknowledge_before_commit);
+      if (!nodes_) m.disk = std::move(disks[shard]);
+      if (!nodes_ && plan_.broken == shards_canary::send_before_durable)
+        m.disk = m.sick = make_sick_disk(m.disk, canary::acknowledge_before_commit);
       actors::runtime_settings s;
       s.place = {shard, shards};
       s.partitions = partitions_;
-      s.seed = seed_ + shard;
+      s.seed = plan_.seed + shard;
       s.restart_intensity = 1000;
       s.poison_attempts = 100;
       m.node = std::make_unique<testing::virtual_node>(people_who_call(), s, m.disk);
       m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
       m.node->homes = homes_.get();
     }
-    for (auto& m : machines_) m.node->start();
+    if (!nodes_)
+      for (auto& m : machines_) m.node->start();
+  }
+
+  // Actors end with their node's lead, and begin where the next one leads.
+  void follow_lead(shard_id shard) {
+    auto& m = machines_[shard];
+    if (m.disk && m.node->failed_with.empty() && nodes_->may_act(shard)) return;
+    m.node->die();
+    nodes_->end_acting(shard);
+    m.disk = nodes_->begin_to_act(shard);
+    if (!m.disk) return;
+    if (plan_.broken == shards_canary::send_before_durable)
+      m.disk = std::make_shared<store_ahead_of_majority>(*m.disk, [this, shard](std::string_view c) { nodes_->propose(shard, c); });
+    try {
+      if (plan_.broken == shards_canary::forget_arrivals) forget_arrivals(m);
+      m.node->crash_onto(m.disk);
+    } catch (const storage::superseded& e) {
+      m.node->die();
+      m.node->failed_with = e.what();
+    }
+  }
+  static bool acts(const machine& m) { return m.node->up() && m.node->failed_with.empty(); }
+  actors::node& await_actors(machine& m) {
+    await([&] { return acts(m) ? "" : "a shard has no leader"; });
+    return m.node->node();
+  }
+  // `lacks` says what is waited for; empty: nothing.
+  void await(const std::function<std::string()>& lacks) {
+    constexpr std::int64_t limit_ms = 60'000;
+    for (const auto end_ms = now_ms_ + limit_ms; !lacks().empty(); take_step())
+      if (now_ms_ >= end_ms) throw std::runtime_error("after a minute, " + lacks());
   }
 
   // The shards are copied one after the other, while they work. What was answered before is in it, whatever comes after.
@@ -137,21 +209,23 @@ class world {
     const auto answered = answered_;
     const auto people = people_;
     std::uint64_t furthest = 0;
-    for (auto& m : machines_) furthest = std::max(furthest, m.node->node().next_offset());
-    for (auto& m : machines_) {
-      m.node->node().skip_to(furthest);
-      while (m.node->node().next_offset() < furthest) m.node->commit();
-    }
+    for (auto& m : machines_) furthest = std::max(furthest, await_actors(m).next_offset());
+    for (auto& m : machines_) do {
+        await_actors(m).skip_to(furthest);
+        while (acts(m) && m.node->node().next_offset() < furthest) m.node->commit();
+      } while (!acts(m));
     std::vector<std::unique_ptr<storage::store>> copies, disks(into);
     for (auto& m : machines_) {
       for (auto steps = random_.below(200); steps > 0; --steps) take_step();
+      await_actors(m);
       copies.push_back(copy_of(*m.disk));
     }
     for (auto& d : disks) d = storage::make_memory_store();
-    storage::restore(storage::data_source(copies), storage::data_target(disks), people_who_call(), seed_, {}, quiet);
+    storage::restore(storage::data_source(copies), storage::data_target(disks), people_who_call(), plan_.seed, {}, quiet);
     for (auto& m : machines_) m.node->stop();
     under_way_.clear();
     machines_.clear();
+    nodes_.reset();
     begin(std::move(disks));
     answered_ = answered;
     people_ = people;
@@ -159,13 +233,9 @@ class world {
   }
   std::unique_ptr<storage::store> copy_of(const storage::store& disk) const {
     auto copy = storage::make_memory_store();
-    const auto now = disk.read();
+    copy_rows(disk, *copy);
     const auto tx = copy->write();
-    for (std::size_t i = 0; i < storage::table_count; ++i) {
-      const auto t = static_cast<storage::table>(i);
-      for (const auto at = now->open(t); at->next();) tx->put(t, at->key(), at->value());
-    }
-    if (broken_ == shards_canary::back_up_without_cut)
+    if (plan_.broken == shards_canary::back_up_without_cut)
       tx->put(storage::table::meta, storage::next_sequence_key(), storage::number_key(1U << 30U));
     tx->commit();
     return copy;
@@ -175,11 +245,13 @@ class world {
 
   // A person calls another one: a new one, or one who has called before.
   void ask() {
-    const auto number = ++out_.calls;
+    const auto number = ++calls_;
+    ++out_.calls;
     const auto whom = people_.empty() ? 1 + random_.below(machines_.size()) : people_[random_.below(people_.size())];
     command_request r;
     if (people_.size() >= 2 * machines_.size()) r.id = people_[random_.below(people_.size())];
     auto& at = r.id ? machines_[homes_->of(0, *r.id)] : any();
+    if (!acts(at)) return;
     r.command = value::of(compose<call>(peer{static_cast<std::int64_t>(whom)}, serial{static_cast<std::int64_t>(number)}));
     at.node->node().ask(std::move(r), [this, number, whom](const command_answer& a) {
       if (a.refused) return;
@@ -190,6 +262,7 @@ class world {
 
   void make_trouble() {
     auto& m = any();
+    if (!acts(m)) return;
     auto& n = *m.node;
     const auto kill = [](const caf::actor& victim) {
       if (victim) caf::anon_send_exit(victim, caf::exit_reason::kill);
@@ -198,7 +271,8 @@ class world {
     switch (random_.below(3)) {
       case 0: kill(n.shared().directory.arrivals.get()); break;
       case 1: kill(n.shared().directory.relay(storage::lane_to_shard(0, other)).get()); break;
-      default: crash(m);
+      default:
+        if (!nodes_) crash(m);  // nodes have faults of their own
     }
   }
 
@@ -206,27 +280,34 @@ class world {
     ++out_.kills;
     m.node->stop();
     if (m.sick) m.sick->crash();
-    if (broken_ == shards_canary::forget_arrivals) {
-      const auto t = m.disk->write();
-      for (shard_id from = 0; from < machines_.size(); ++from) t->erase(storage::table::meta, storage::arrivals_key(from, 0));
-      t->commit();
-    }
+    if (plan_.broken == shards_canary::forget_arrivals) forget_arrivals(m);
     m.node->start();
+  }
+  void forget_arrivals(machine& m) {
+    const auto t = m.disk->write();
+    for (shard_id from = 0; from < machines_.size(); ++from) t->erase(storage::table::meta, storage::arrivals_key(from, 0));
+    t->commit();
   }
 
   void take_step() {
-    auto& n = *any().node;
-    if ((random_.one_in(10) || !run_somebody(n, random_)) && !n.commit()) pass_time();
+    for (shard_id shard = 0; nodes_ && shard < machines_.size(); ++shard) follow_lead(shard);
+    auto& m = any();
+    if (!acts(m) || ((random_.one_in(10) || !run_somebody(*m.node, random_)) && !m.node->commit())) pass_time();
   }
   void pass_time() {
-    ++now_ms_;
-    for (auto& m : machines_) m.node->pass_time(milliseconds(1));
+    const auto step = nodes_ ? shard_nodes::step : milliseconds(1);
+    now_ms_ += step.count();
+    if (nodes_) nodes_->take_step();
+    for (auto& m : machines_) m.node->pass_time(step);
     while (!under_way_.empty() && under_way_.begin()->first <= now_ms_) under_way_.extract(under_way_.begin()).mapped()();
   }
 
   // ---- links
 
-  void carry(const std::function<void()>& arrive) {
+  void carry(shard_id from, shard_id to, const std::function<void(actors::node&)>& take) {
+    const auto arrive = [this, from, to, take] {
+      if (acts(machines_[to]) && (!nodes_ || nodes_->reaches(from, to))) take(machines_[to].node->node());
+    };
     if (links_fail_ && random_.one_in(6)) {
       ++out_.lost;
       return;
@@ -238,21 +319,24 @@ class world {
     ++out_.doubled;
   }
   void carry_batch(const actors::message_batch& b) {
-    carry([this, b] {
-      machines_[b.to].node->node().take_in(
-          b, [this](const actors::batch_receipt& r) { carry([this, r] { machines_[r.from].node->node().take_receipt(r); }); });
+    carry(b.from, b.to, [this, b](actors::node& receiver) {
+      receiver.take_in(
+          b, [this](const actors::batch_receipt& r) { carry(r.to, r.from, [r](actors::node& sender) { sender.take_receipt(r); }); });
     });
   }
 
   // ---- the end
 
-  bool rests() {
-    return std::all_of(machines_.begin(), machines_.end(), [](machine& m) {
-      return !has_work(*m.node) && m.disk->read()->count(storage::table::outbox) == 0 && m.node->shared().in_flight == 0;
+  std::string rest_lacks() {
+    if (auto lacks = nodes_ ? nodes_->rest_lacks() : ""; !lacks.empty()) return lacks;
+    const bool rests = std::all_of(machines_.begin(), machines_.end(), [](machine& m) {
+      return acts(m) && !has_work(*m.node) && m.disk->read()->count(storage::table::outbox) == 0 && m.node->shared().in_flight == 0;
     });
+    return rests ? "" : "messages still wait";
   }
 
   void check() {
+    if (nodes_) nodes_->compare_replicas();
     sayings calls, hears, thanks;
     for (std::size_t shard = 0; shard < machines_.size(); ++shard) {
       const auto& m = machines_[shard];
@@ -292,14 +376,15 @@ class world {
   }
 
   testing::chance random_;
-  const std::uint64_t seed_;
+  const shards_plan plan_;
   const std::uint16_t partitions_;
-  const std::optional<shards_canary> broken_;
-  shards_run out_;
+  shards_run& out_;
+  std::unique_ptr<shard_nodes> nodes_;  // null: no replicas
   std::unique_ptr<storage::homes> homes_;
   std::vector<machine> machines_;
   std::multimap<std::int64_t, std::function<void()>> under_way_;  // by when it arrives
   std::int64_t now_ms_ = 0;
+  std::uint64_t calls_ = 0;
   bool links_fail_ = true;
   std::vector<std::uint64_t> people_;  // who are known to be there
   sayings answered_;
@@ -307,8 +392,8 @@ class world {
 
 }  // namespace
 
-shards_run run_shards(std::uint64_t seed, shard_id shards, std::optional<shards_canary> broken) {
-  return world(seed, shards, broken).run();
+void run_shards(const shards_plan& plan, shards_run& out) try { world(plan, out).run(); } catch (const std::runtime_error& e) {
+  out.found.add(e.what());
 }
 
 }  // namespace crema::sim

@@ -1,4 +1,4 @@
-// Messages between shards, and whether the simulation finds what would be wrong with them.
+// Messages between shards, leases and moves of replicas, and whether the simulation finds what would be wrong with them.
 #include "tests/sim/shards.hpp"
 
 #include <catch2/catch.hpp>
@@ -7,35 +7,60 @@ namespace crema::sim::shards_test {
 
 namespace {
 
-constexpr std::uint64_t seeds = 200;
+shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
+  shards_run all;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    run_shards({seed, static_cast<shard_id>(2 + seed % 3), nodes}, all);
+    CAPTURE(seed);
+    REQUIRE(all.found.all() == std::vector<std::string>{});
+  }
+  return all;
+}
 
-bool is_found(shards_canary broken) {
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed)
-    if (!run_shards(seed, 3, broken).found.none()) return true;
+bool is_found(shards_canary broken, std::size_t nodes, std::string_view finding) {
+  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 20); ++seed) {
+    shards_run run;
+    run_shards({seed, 3, nodes, broken}, run);
+    for (const auto& text : run.found.all())
+      if (text.find(finding) != std::string::npos) return true;
+  }
   return false;
 }
 
 }  // namespace
 
 TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each message is in effect once, in order") {
-  std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const auto r = run_shards(seed, static_cast<shard_id>(2 + seed % 3));
-    CAPTURE(seed);
-    CHECK(r.found.all() == std::vector<std::string>{});
-    calls += r.calls, kills += r.kills, lost += r.lost, doubled += r.doubled, restored += r.restored;
-  }
-  CHECK(std::min({calls, kills, lost, doubled, 4 * restored}) > seeds);
+  constexpr std::uint64_t seeds = 200;
+  const auto all = run_seeds(seeds, 1);
+  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, 4 * all.restored}) > seeds);
 }
 
-TEST_CASE("shards: given a node that forgets what had arrived, then it is found") { CHECK(is_found(shards_canary::forget_arrivals)); }
+TEST_CASE("shards: given replicas that move among nodes whose disks, clocks and links fail, then nothing is lost and no read is stale") {
+  constexpr std::uint64_t seeds = 8;
+  const auto all = run_seeds(seeds, GENERATE(3U, 5U));
+  CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
+  CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
+}
+
+TEST_CASE("shards: given a seed of several nodes, when it runs again, then the same happens") {
+  const auto first = run_seeds(1, 5), again = run_seeds(1, 5);
+  CHECK(std::tie(first.leased_reads, first.lost, first.moves) == std::tie(again.leased_reads, again.lost, again.moves));
+}
+
+TEST_CASE("shards: given a node that forgets what had arrived, then it is found") {
+  CHECK(is_found(shards_canary::forget_arrivals, GENERATE(1U, 3U), " times, which was "));
+}
 
 TEST_CASE("shards: given messages that leave before their record is sure to stay, then it is found") {
-  CHECK(is_found(shards_canary::send_before_durable));
+  CHECK(is_found(shards_canary::send_before_durable, GENERATE(1U, 3U), " times, which was "));
 }
 
 TEST_CASE("shards: given a backup whose shards are of different moments, then it is found") {
-  CHECK(is_found(shards_canary::back_up_without_cut));
+  CHECK(is_found(shards_canary::back_up_without_cut, GENERATE(1U, 3U), " times, which was "));
+}
+
+TEST_CASE("shards: given a leader that holds its lease too long, then a stale read is found") {
+  CHECK(is_found(shards_canary::hold_lease_too_long, 3, "answers a stale read"));
 }
 
 }  // namespace crema::sim::shards_test

@@ -27,7 +27,7 @@ class simulated_network {
   explicit simulated_network(chance& random) : random_(random) {}
 
   void send(delivery d, std::uint64_t now) {
-    if (cuts_.contains({d.from, d.to}) || (loses_one_in_ > 0 && random_.one_in(loses_one_in_))) return;
+    if (is_cut(d.from, d.to) || (loses_one_in_ > 0 && random_.one_in(loses_one_in_))) return;
     if (loses_one_in_ > 0 && random_.one_in(30)) under_way_.emplace(now + delay(), d);
     under_way_.emplace(now + delay(), std::move(d));
   }
@@ -41,6 +41,7 @@ class simulated_network {
 
   /// Nothing from one of these to the other any more.
   void cut(cluster::replica_id from, cluster::replica_id to) { cuts_.insert({from, to}); }
+  bool is_cut(cluster::replica_id from, cluster::replica_id to) const { return cuts_.contains({from, to}); }
   void mend_cuts() { cuts_.clear(); }
   /// From now on nothing is lost or late.
   void mend() {
