@@ -81,7 +81,7 @@ class flusher {
   void note_open();
   /// A commit that is durable: from now on readers see its changes.
   void take(std::uint64_t number, std::string_view changes);
-  /// Begins a flush where it is time, or where `at_once`. Any thread.
+  /// Begins a flush where it is time, or where `at_once`: then no memory is kept for the next memtable either. Any thread.
   void look(bool at_once = false);
   /// There may be room again.
   void try_again() noexcept;
@@ -118,7 +118,8 @@ class flusher {
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_
 
-  std::mutex changing_;  // one puts changes into the active memtable, or puts it aside
+  std::mutex changing_;                                                // one puts changes into the active memtable, or puts it aside
+  std::shared_ptr<chunk_pool> pool_ = std::make_shared<chunk_pool>();  // under changing_
   std::mutex mutex_;
   std::condition_variable changed_;
   bool stopping_ = false;

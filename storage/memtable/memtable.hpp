@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -22,9 +23,39 @@
 
 namespace crema::storage {
 
+/// Chunks of arenas that have gone, for the next one. The allocator would give them to the system, and each page that comes from there
+/// costs as much as an order's changes. Thread-safe.
+class chunk_pool {
+ public:
+  static constexpr std::size_t chunk_bytes = std::size_t{256} << 10U;
+  using chunk = std::unique_ptr<std::byte[]>;
+
+  chunk take() {
+    const std::lock_guard lock(mutex_);
+    if (spare_.empty()) return std::make_unique_for_overwrite<std::byte[]>(chunk_bytes);
+    auto taken = std::move(spare_.back());
+    spare_.pop_back();
+    return taken;
+  }
+  /// These instead of those that it has: so it never keeps more than one arena had.
+  void keep(std::vector<chunk> chunks) noexcept {
+    const std::lock_guard lock(mutex_);
+    spare_.swap(chunks);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::vector<chunk> spare_;
+};
+
 /// Memory that only grows and goes all at once. One thread allocates; what it got may be read by others.
 class arena {
  public:
+  explicit arena(std::shared_ptr<chunk_pool> pool = std::make_shared<chunk_pool>()) : pool_(std::move(pool)) {}
+  ~arena() { pool_->keep(std::move(pooled_)); }
+  arena(const arena&) = delete;
+  arena& operator=(const arena&) = delete;
+
   /// Aligned for any pointer or number.
   void* allocate(std::size_t bytes) {
     const auto rounded = (bytes + alignment - 1) / alignment * alignment;
@@ -40,16 +71,16 @@ class arena {
   std::size_t bytes() const noexcept { return bytes_.load(std::memory_order_relaxed); }
 
  private:
-  static constexpr std::size_t alignment = 8, first_chunk_bytes = std::size_t{16} << 10U, chunk_bytes_max = std::size_t{256} << 10U;
+  static constexpr std::size_t alignment = 8, first_chunk_bytes = std::size_t{16} << 10U;
 
   // What is large gets a chunk of its own, and the one in use goes on being used. Chunks grow, so that little takes little.
   [[gnu::noinline]] void* allocate_chunk(std::size_t rounded) {
     const bool own = rounded > chunk_bytes_ / 4;
     const auto size = own ? rounded : chunk_bytes_;
-    if (!own) chunk_bytes_ = std::min(2 * chunk_bytes_, chunk_bytes_max);
-    chunks_.push_back(std::make_unique_for_overwrite<std::byte[]>(size));
+    if (!own) chunk_bytes_ = std::min(2 * chunk_bytes_, chunk_pool::chunk_bytes);
+    auto* const at = size == chunk_pool::chunk_bytes ? pooled_.emplace_back(pool_->take()).get()
+                                                     : others_.emplace_back(std::make_unique_for_overwrite<std::byte[]>(size)).get();
     bytes_.fetch_add(size, std::memory_order_relaxed);
-    auto* const at = chunks_.back().get();
     if (!own) {
       free_ = at + rounded;
       left_ = size - rounded;
@@ -57,7 +88,8 @@ class arena {
     return at;
   }
 
-  std::vector<std::unique_ptr<std::byte[]>> chunks_;
+  const std::shared_ptr<chunk_pool> pool_;
+  std::vector<chunk_pool::chunk> pooled_, others_;
   std::size_t chunk_bytes_ = first_chunk_bytes;
   std::byte* free_ = nullptr;
   std::size_t left_ = 0;
@@ -154,7 +186,8 @@ class skip_list {
 class memtable {
  public:
   /// `before`: the number of the last commit that is not in it.
-  explicit memtable(std::uint64_t before) : memtable(before, std::make_index_sequence<table_count>{}) {}
+  explicit memtable(std::uint64_t before, std::shared_ptr<chunk_pool> pool = std::make_shared<chunk_pool>())
+      : memtable(before, std::move(pool), std::make_index_sequence<table_count>{}) {}
 
   /// A change of the commit `number`; nothing where the key is erased. Nobody sees it before it is published.
   void insert(table t, std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
@@ -172,8 +205,8 @@ class memtable {
 
  private:
   template <std::size_t... I>
-  memtable(std::uint64_t before, std::index_sequence<I...>)
-      : before_(before), published_(before), lists_{((void)I, skip_list(memory_))...} {}
+  memtable(std::uint64_t before, std::shared_ptr<chunk_pool> pool, std::index_sequence<I...>)
+      : before_(before), published_(before), memory_(std::move(pool)), lists_{((void)I, skip_list(memory_))...} {}
 
   const std::uint64_t before_;
   std::atomic<std::uint64_t> published_;

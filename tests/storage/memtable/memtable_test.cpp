@@ -167,4 +167,17 @@ TEST_CASE("memtable: whole commits of keys that end and differ around their pref
   CHECK_FALSE(at.there());
 }
 
+TEST_CASE("arena: the next one gets the large chunks of one that has gone, and none of one that lives") {
+  const auto pool = std::make_shared<chunk_pool>();
+  const auto chunk_of = [](arena& a) { return a.allocate(chunk_pool::chunk_bytes); };
+  auto first = std::make_unique<arena>(pool);
+  arena second(pool);
+  const auto* const of_first = chunk_of(*first);
+  CHECK(chunk_of(second) != of_first);
+  first.reset();
+  const auto would_take_it = chunk_pool().take();  // from the allocator, had it gone there
+  CHECK(chunk_of(second) == of_first);
+  CHECK(chunk_of(second) != of_first);
+}
+
 }  // namespace crema::storage::memtable_test
