@@ -17,6 +17,7 @@
 #include "actors/runtime/taking_turns.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/view_copier.hpp"
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -114,7 +115,7 @@ node::node(node_dependencies given, runtime_settings settings)
   if (given_.by_hand)
     config_.set("scheduler.policy", caf::atom("testing"));
   else
-    share_in_turns(config_, settings_.threads > 0 ? settings_.threads : std::max(1U, std::thread::hardware_concurrency()));
+    share_in_turns(config_, settings_.threads > 0 ? settings_.threads : process::available_cores());
 }
 
 node::~node() { stop(); }

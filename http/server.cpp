@@ -9,11 +9,12 @@
 #include <exception>
 #include <future>
 #include <mutex>
-#include <random>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
 
+#include "base/process/process.hpp"
+#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/limits.hpp"
@@ -36,10 +37,8 @@ void check(const server_settings& s) {
     throw std::invalid_argument("http.pageSizeDefault must be from 1 to http.pageSizeMax");
 }
 
-std::uint64_t random_seed() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32) | device();
-}
+// A bug in one handler ends its connection at worst.
+void log_failed_handler(const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }
 
 tcp protocol_of(int socket) {
   sockaddr_storage address{};
@@ -59,6 +58,50 @@ std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen) {
   return {host, static_cast<std::uint16_t>(std::stoi(listen.substr(colon + 1)))};
 }
 
+void io_loop::start() {
+  thread_ = std::thread([this] { run(); });
+}
+
+// A round is what is ready at one time.
+void io_loop::run() {
+  const process::wake_batch round([this] { net::post(ioc_, &process::wake_batch::flush); });
+  while (true) {
+    try {
+      ioc_.run();
+      return;
+    } catch (const std::exception& e) { log_failed_handler(e); }
+  }
+}
+
+void io_loop::end() {
+  keeps_running_.reset();
+  if (thread_.joinable()) thread_.join();
+}
+
+void io_loop::hand_over(const std::shared_ptr<engine>& owner, std::function<void()> work) {
+  {
+    const std::lock_guard lock(mutex_);
+    inbox_.push_back(std::move(work));
+    if (is_woken_) return;
+  }
+  process::wake_batch::wake(this, [this, owner] {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(is_woken_, true)) return;
+    lock.unlock();
+    net::post(ioc_, [this] { run_inbox(); });
+  });
+}
+
+void io_loop::run_inbox() {
+  std::unique_lock lock(mutex_);
+  const auto all = std::exchange(inbox_, {});
+  is_woken_ = false;
+  lock.unlock();
+  for (const auto& work : all) try {
+      work();
+    } catch (const std::exception& e) { log_failed_handler(e); }
+}
+
 engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_link link)
     : settings((check(s), std::move(s))),
       systems(settings, served, std::move(link)),
@@ -68,7 +111,7 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
       open(settings.open_per_client_max),
       audit(settings.audit_file.empty() ? nullptr : std::make_unique<identity::audit_log>(settings.audit_file)),
       recorder(settings, systems, trusted, audit.get(), m),
-      seed_(random_seed()),
+      seed_(process::random_number()),
       tls_(make_tls(settings)) {}
 
 std::shared_ptr<net::ssl::context> engine::tls() const {
@@ -95,7 +138,7 @@ std::uint64_t engine::next_seed() { return seed_.fetch_add(0xd1342543de82ef95, s
 
 void engine::listen(std::optional<int> inherited_socket) {
   boost::system::error_code ec;
-  acceptor_.emplace(loops_.front().ioc.get_executor());
+  acceptor_.emplace(loops_.front().get_executor());
   if (inherited_socket) {
     inherited_ = true;
     acceptor_->assign(protocol_of(*inherited_socket), *inherited_socket, ec);
@@ -117,38 +160,23 @@ void engine::listen(std::optional<int> inherited_socket) {
 }
 
 void engine::start(std::optional<int> inherited_socket) {
-  loops_.resize(settings.threads > 0 ? settings.threads : std::max(1U, std::thread::hardware_concurrency()));
+  loops_.resize(settings.threads > 0 ? settings.threads : process::available_cores());
   listen(inherited_socket);
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
   systems.answer_other_nodes([this](std::function<void()> work) { net::post(*slow, std::move(work)); });
-  for (auto& l : loops_) l.thread = std::thread([&l] { l.run(); });
-}
-
-void engine::loop::run() {
-  while (true) {
-    try {
-      ioc.run();
-      return;
-    } catch (const std::exception& e) {  // a bug in one handler ends its connection at worst
-      telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}});
-    }
-  }
-}
-
-void engine::loop::end() {
-  keeps_running.reset();
-  if (thread.joinable()) thread.join();
+  for (auto& l : loops_) l.start();
 }
 
 // Connections are spread over the loops in turn.
-executor engine::next_loop() { return loops_[next_loop_++ % loops_.size()].ioc.get_executor(); }
+io_loop& engine::next_loop() { return loops_[next_loop_++ % loops_.size()]; }
 
 void engine::accept() {
-  acceptor_->async_accept(next_loop(), [self = shared_from_this()](const boost::system::error_code& ec, tcp_socket socket) {
+  auto& loop = next_loop();
+  acceptor_->async_accept(loop.get_executor(), [self = shared_from_this(), &loop](const boost::system::error_code& ec, tcp_socket socket) {
     // Also after the listener was closed: this connection was accepted before, and its client may be sending.
-    if (!ec) self->take(std::move(socket));
+    if (!ec) self->take(loop, std::move(socket));
     if (!self->acceptor_->is_open()) return;
     if (ec != net::error::no_descriptors && ec != net::error::no_buffer_space && ec != net::error::no_memory) return self->accept();
     // Out of descriptors: the connection stays in the queue until one is free.
@@ -159,7 +187,7 @@ void engine::accept() {
   });
 }
 
-void engine::take(tcp_socket socket) {
+void engine::take(io_loop& loop, tcp_socket socket) {
   if (stopping_) return;
   std::unique_lock lock(mutex_);
   if (sessions_.size() >= settings.connections_max) {
@@ -167,7 +195,7 @@ void engine::take(tcp_socket socket) {
     refuse(std::move(socket));
     return;
   }
-  const auto made = std::make_shared<session>(shared_from_this(), std::move(socket));
+  const auto made = std::make_shared<session>(shared_from_this(), loop, std::move(socket));
   sessions_.emplace(made.get(), made);
   lock.unlock();
   made->start();
@@ -219,10 +247,11 @@ void engine::close_listener() {
     // inherited queue goes to the successor.)
     acceptor_->non_blocking(true, ec);
     for (int queued = 0; queued < net::socket_base::max_listen_connections; ++queued) {
-      tcp_socket socket(next_loop());
+      auto& loop = next_loop();
+      tcp_socket socket(loop.get_executor());
       acceptor_->accept(socket, ec);
       if (ec) break;
-      take(std::move(socket));
+      take(loop, std::move(socket));
     }
   }
   acceptor_->close(ec);
@@ -290,7 +319,7 @@ void engine::finish_drain() {
 }
 
 void engine::stop() {
-  if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().thread.joinable()) return;
+  if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().runs()) return;
   systems.answer_other_nodes({});
   slow->join();
   std::call_once(began_to_wait_, [] {});

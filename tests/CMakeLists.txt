@@ -56,6 +56,7 @@ file(GLOB system_tests CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*
 crema_test_binary(behaviors_tests behaviors behaviors ${sources} ${system_tests})
 crema_tests(storage LINKS storage faulty_disk)
 crema_tests(config LINKS config behaviors phonenumber::phonenumber)
+crema_tests(base/process LINKS base_process)
 crema_tests(base/telemetry LINKS base_telemetry spdlog::spdlog)
 crema_tests(http/identity LINKS http_identity)
 crema_tests(http/feed LINKS http_feed)

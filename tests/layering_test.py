@@ -71,9 +71,9 @@ RULES = {
     "app/cli": Rule(["behaviors", "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
     # Ports only: which store is behind them is the composition root's business. And no system's own words.
     "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
-    "cluster": Rule(["behaviors/core", "storage", "base/telemetry", "actors", "cluster", "base/tls"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
+    "cluster": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors", "cluster", "base/tls"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
-    "http": Rule(["behaviors/core", "http/identity", "base/telemetry", "http", "base/tls"], ["Boost", "nlohmann/json", "xxHash"],
+    "http": Rule(["behaviors/core", "base/process", "http/identity", "base/telemetry", "http", "base/tls"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule(["actors", "behaviors", "app/cli", "cluster", "app/commands", "config", "http", "http/identity", "app/outbound", "base/process", "storage", "base/telemetry", "base/tls"]),

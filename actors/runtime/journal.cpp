@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/store.hpp"
 
@@ -186,9 +187,11 @@ void journal::publish(batch& b) {
   done->next = done->records.empty() ? done->previous : done->records.back()->sequence + done->records.back()->width();
   durable_.store(done->next, std::memory_order_release);
 
-  for (const bool deferrable : {false, true})
+  for (const bool deferrable : {false, true}) {
+    const process::wake_batch answers;
     for (const auto& w : b.waiters)
       if (w.deferrable == deferrable) w.tell();
+  }
   if (done->records.empty()) return;
   const std::lock_guard lock(listeners_mutex_);
   for (const auto& [id, tell] : listeners_) tell(done);

@@ -19,6 +19,8 @@
 #include <stdexcept>
 #include <thread>
 
+extern "C" std::size_t crema_available_parallelism();  // base/rust
+
 namespace crema::process {
 
 namespace {
@@ -77,6 +79,11 @@ void open_standard_streams() {
 void schedule_as_batch() noexcept {
   const sched_param none{};
   (void)sched_setscheduler(0, SCHED_BATCH, &none);
+}
+
+unsigned available_cores() noexcept {
+  static const auto cores = static_cast<unsigned>(crema_available_parallelism());
+  return cores;
 }
 
 std::uint64_t random_number() { return (static_cast<std::uint64_t>(std::random_device{}()) << 32U) ^ std::random_device{}(); }

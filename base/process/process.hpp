@@ -24,6 +24,10 @@ void open_standard_streams();
 /// wakes it. Its share of the processor stays the same. Where the system refuses that, all goes on as it was.
 void schedule_as_batch() noexcept;
 
+/// The cores that this process may keep busy, as at the first call: the machine's, or fewer by its affinity or a container's limit. A limit
+/// is rounded down, but not below 1.
+unsigned available_cores() noexcept;
+
 /// What nobody can guess or repeat. It is passed on as seeds and ids, since nothing else asks for it on its own.
 std::uint64_t random_number();
 

@@ -17,6 +17,7 @@ void trace_ring::record(span s) {
   } else {
     to.spans[to.next] = std::move(s);
     to.next = (to.next + 1) % shard_spans_max_;
+    for (std::size_t at = 0; at < sizeof(span); at += 64) __builtin_prefetch(reinterpret_cast<const char*>(&to.spans[to.next]) + at, 1);
   }
 }
 

@@ -45,12 +45,37 @@ using tcp_socket = net::basic_stream_socket<tcp, executor>;
 using steady = std::chrono::steady_clock;
 using timer = net::basic_waitable_timer<steady, net::wait_traits<steady>, executor>;
 
+class engine;
 class session;
 
 /// Of "[::1]:8080" without the brackets, and localhost as its address.
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
 /// Now, for stamps on answers.
 inline timestamp wall_clock() noexcept { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
+
+/// One io thread, and its way in for other threads.
+class io_loop {
+ public:
+  executor get_executor() noexcept { return ioc_.get_executor(); }
+  void start();
+  bool runs() const noexcept { return thread_.joinable(); }
+  /// Returns once nothing is left to do.
+  void end();
+
+  /// As post(), but one wake-up serves all that the calling thread hands over in a round. `owner` keeps this alive. Any thread.
+  void hand_over(const std::shared_ptr<engine>& owner, std::function<void()> work);
+
+ private:
+  void run();
+  void run_inbox();
+
+  net::io_context ioc_{1};
+  net::executor_work_guard<executor> keeps_running_{ioc_.get_executor()};
+  std::thread thread_;
+  std::mutex mutex_;  // the next two
+  std::vector<std::function<void()>> inbox_;
+  bool is_woken_ = false;  // run_inbox() will be called
+};
 
 class engine : public std::enable_shared_from_this<engine> {
  public:
@@ -85,26 +110,19 @@ class engine : public std::enable_shared_from_this<engine> {
 
  private:
   using listener = net::basic_socket_acceptor<tcp, executor>;
-  struct loop {
-    net::io_context ioc{1};  // run by one thread
-    net::executor_work_guard<executor> keeps_running{ioc.get_executor()};
-    std::thread thread;
-    void run();
-    void end();
-  };
 
   void listen(std::optional<int> inherited_socket);
   void accept();
-  void take(tcp_socket socket);
+  void take(io_loop& loop, tcp_socket socket);
   void refuse(tcp_socket socket);
   void close_listener();
   void finish_drain();
-  executor next_loop();
+  io_loop& next_loop();
   std::vector<std::shared_ptr<session>> all_sessions();
 
   std::uint16_t port_ = 0;
   bool inherited_ = false;
-  std::deque<loop> loops_;
+  std::deque<io_loop> loops_;
   std::size_t next_loop_ = 0;  // these are used on the first loop only, once started
   std::optional<listener> acceptor_;
   std::optional<timer> accept_pause_, drain_timer_;

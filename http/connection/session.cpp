@@ -55,8 +55,9 @@ problem too_many_open(const server_settings& s) {
 
 }  // namespace
 
-session::session(std::shared_ptr<engine> e, tcp_socket socket)
+session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket)
     : engine_(std::move(e)),
+      loop_(loop),
       socket_(std::move(socket)),
       timer_(socket_.get_executor()),
       buffer_(engine_->settings.header_bytes_max + 16384),

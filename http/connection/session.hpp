@@ -35,7 +35,7 @@ namespace crema::http {
 
 class session : public std::enable_shared_from_this<session> {
  public:
-  session(std::shared_ptr<engine> e, tcp_socket socket);
+  session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket);
   ~session();
   void start();
   /// Any thread.
@@ -93,7 +93,7 @@ class session : public std::enable_shared_from_this<session> {
   auto back_on_loop(Then then) {
     return [weak = weak_from_this(), turn = turn_, then](auto outcome) {
       if (const auto self = weak.lock())
-        net::post(self->socket_.get_executor(), [weak, turn, then, outcome = std::move(outcome)]() mutable {
+        self->loop_.hand_over(self->engine_, [weak, turn, then, outcome = std::move(outcome)]() mutable {
           if (const auto s = weak.lock(); s && s->turn_ == turn && s->phase_ == phase::waiting) then(std::move(outcome));
         });
     };
@@ -146,6 +146,7 @@ class session : public std::enable_shared_from_this<session> {
   void wake();
 
   std::shared_ptr<engine> engine_;  // first: outlives the socket
+  io_loop& loop_;
   transport socket_;
   timer timer_;
   boost::beast::flat_buffer buffer_;

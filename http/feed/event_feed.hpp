@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/process/process.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "http/feed/group.hpp"
@@ -137,7 +138,7 @@ class event_feed {
   coordinator groups_;
   std::vector<std::vector<shard_index>> indexes_;  // by system and shard
   std::list<waiter> waiters_;
-  pace pace_{settings_, std::max(1U, std::thread::hardware_concurrency())};
+  pace pace_{settings_, process::available_cores()};
   bool is_indexed_ = false;
   std::int64_t counted_ms_ = 0;
   std::int64_t count_at_ms_ = 0, tick_at_ms_ = 0, measure_at_ms_ = 0, log_at_ms_ = 0;  // not before

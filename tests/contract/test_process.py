@@ -197,3 +197,14 @@ def test_a_node_that_starts_says_that_it_is_starting(make_node):
         for caller in callers:
             caller.join()
         assert not [detail for detail in told if "is stopped" in detail]
+
+
+def test_a_node_on_one_core_has_as_few_threads_as_if_it_were_told_so_and_none_interrupts_another(make_node):
+    def threads_of(node):
+        place(node)
+        return [int(thread) for thread in os.listdir(f"/proc/{node.process.pid}/task")]
+
+    on_one_core = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
+    by_itself, told = (make_node(settings, prefix=on_one_core) for settings in ({}, {"runtime.threads": 1, "http.threads": 1}))
+    wait_until(lambda: len(threads_of(by_itself)) == len(threads_of(told)), what="the threads of the start have ended")
+    assert os.sched_getscheduler(by_itself.process.pid) == os.SCHED_BATCH

@@ -6,6 +6,12 @@ extern crate crema_raft;
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::ptr::null_mut;
 
+/// For base/process: the standard library knows the affinity mask and the quotas of both versions of cgroups.
+#[no_mangle]
+pub extern "C" fn crema_available_parallelism() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
+}
+
 /// The system's allocator, except that a very large block is only address space until it is written to. So capacity that is reserved and
 /// never used costs no memory. `crema_kafka_can_reserve` depends on it.
 struct Reserving;
