@@ -226,12 +226,14 @@ void replica::send(message m) {
 }
 
 void replica::apply(const entry& e) {
-  auto changes = e.kind == entry_kind::data ? e.payload : std::string();
+  auto changes = e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view();
+  std::string with_row;
   if (e.changed_to) row_.who = *e.changed_to;
   if (e.changed_to || e.term != row_.term) {
     row_.term = e.term;
     const auto row = encode(row_);
-    storage::append_change(changes, {table::applied, row_key, row});
+    storage::append_change(with_row = changes, {table::applied, row_key, row});
+    changes = with_row;
   }
   parts_.on_applying(e.index);
   store_->apply(e.index, changes);

@@ -34,7 +34,8 @@ void bind_data(const binder& bind, node_settings& s) {
   bind(s.store.state.preallocate_bytes, "data.preallocateBytes", integer(0, 16 * gib, "bytes"),
        "Disk space that is reserved for the data file before it is needed, and given back at a stop. 0: none.");
   bind(s.store.log.flush_bytes, "data.flushBytes", integer(64 * kib, 4 * gib, "bytes"),
-       "Committed changes are in the log and in memory. When they take this much memory, they are written to the data file.");
+       "Committed changes are in the log and in memory. When they take this much memory, they are written to the data file. The "
+       "replicas on a node share it, down to 4 MiB each.");
   bind(s.store.log.memory_bytes_max, "data.memoryBytesMax", integer(256 * kib, 16 * gib, "bytes"),
        "Limit of this memory. Above two times data.flushBytes, each commit waits a little; at the limit, commits wait for the data file. A "
        "start replays at most about this much.");
@@ -42,7 +43,8 @@ void bind_data(const binder& bind, node_settings& s) {
        "A long read keeps the state that it began with, in memory and in the file. When this much was written since, the read ends, and "
        "its client gets 503. At least two times data.memoryBytesMax. Backups have no such limit.");
   bind(s.store.log.log.segment_bytes, "data.logSegmentBytes", integer(64 * kib, 1 * gib, "bytes"),
-       "Size of one file of the log. Files are made before they are needed, and used again.");
+       "Size of one file of the log. Files are made before they are needed, and used again. The replicas on a node share it, down to 4 MiB "
+       "each.");
   bind(s.store.log.log.kept_bytes, "data.logKeptBytes", integer(0, 16 * tib, "bytes"),
        "How much of the log is kept after the data file has it, for 'crema backup --incremental': as much as is written between two "
        "backups. If the disk is short of space, it goes first. 0: nothing.");
@@ -65,7 +67,7 @@ void bind_journal(const binder& bind, actors::runtime_settings& s) {
 }
 
 void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_settings& http) {
-  bind(s.threads, "runtime.threads", integer(0, 1024), "Threads that run actors. 0: as many as the machine has cores.");
+  bind(s.threads, "runtime.threads", integer(0, 1024), "Threads that run actors. 0: one for each core, within a container's limit.");
   bind(s.idle, "runtime.idleMs", integer(10, 24 * hour_ms, "ms"), "An aggregate that gets no message for this long leaves memory.");
   bind(s.awake_max, "runtime.awakeMax", integer(16, 10000000),
        "Aggregates in memory at the same time, busy or idle. Above one and a half times this number, requests are refused (503).");
@@ -216,7 +218,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "PEM file with an authority's certificate. Only clients with a certificate of it are let in. Empty: clients need none.");
   bind(s.hsts_s, "http.hstsSeconds", integer(0, 63072000, "s"),
        "How long browsers remember to come by https only (Strict-Transport-Security). 0: they are not told.");
-  bind(s.threads, "http.threads", integer(0, 1024), "Threads that serve connections. 0: as many as the machine has cores.");
+  bind(s.threads, "http.threads", integer(0, 1024), "Threads that serve connections. 0: one for each core, within a container's limit.");
   bind(s.remote_query_threads, "http.remoteQueryThreads", integer(1, 1024),
        "So many pages, finders and event streams may wait for shards on other nodes at the same time (cluster.replicas). Further ones wait "
        "for their turn.");

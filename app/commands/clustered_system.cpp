@@ -4,7 +4,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
-#include <iterator>
 #include <mutex>
 #include <optional>
 #include <stdexcept>
@@ -34,6 +33,7 @@ using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 
 constexpr auto spread_every = 2s;
+constexpr std::uint64_t share_bytes_min = 4U << 20U;  // of a replica, of what is set for the node
 constexpr auto cut_limit = 10s;
 constexpr auto learn_again_after = 100ms;
 constexpr auto keep_up_every = 20ms;  // an event is told so much later where other shards have nothing to tell
@@ -208,6 +208,16 @@ class clustered_shard final : public deployment {
   cluster::clustered_door door_;
 };
 
+// The replicas on a node flush as much together, and have as much log ahead, as a node that stands alone.
+storage::node_store_options share_of_replica(storage::node_store_options store, const cluster::node_settings& c) {
+  const auto is_another = [&c](const std::string& address) { return address != c.links.listen && address != c.links.advertise; };
+  const auto nodes = std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
+  const auto here = c.replicas == 0 ? c.shards : (std::uint64_t{c.shards} * c.replicas + nodes - 1) / nodes;
+  for (auto* const bytes : {&store.log.flush_bytes, &store.log.log.segment_bytes})
+    *bytes = std::max(*bytes / here, std::min(*bytes, share_bytes_min));
+  return store;
+}
+
 // Several shards side by side, with one door.
 class sharded_system final : public deployment {
  public:
@@ -226,6 +236,7 @@ class sharded_system final : public deployment {
       of_shard.cluster.name = name;
       of_shard.directory = p.directory / storage::name_of_shard(shard);
       of_shard.runtime.place = {shard, shards};
+      of_shard.store = share_of_replica(p.store, p.cluster);
       of_shard.store.log.new_log_id = process::random_number();
       of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
       of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { door_->fetch(from, id, std::move(done)); };
@@ -279,7 +290,7 @@ class sharded_system final : public deployment {
 
  private:
   struct cut {
-    std::uint64_t offset = 0;
+    std::optional<std::uint64_t> offset;  // none: the thread has not seen it yet
     steady_clock::time_point until;
     std::function<void(std::optional<rejection>)> go;
   };
@@ -289,7 +300,7 @@ class sharded_system final : public deployment {
     {
       const std::lock_guard lock(mutex_);
       change();
-      is_behind_ = true;
+      if (std::exchange(is_behind_, true)) return;
     }
     woken_.notify_one();
   }
@@ -329,26 +340,24 @@ class sharded_system final : public deployment {
   void await_cut(std::function<void(std::optional<rejection>)> go) {
     door_->await_linearizable([this, go = std::move(go)](std::optional<rejection> why) {
       if (why) return go(std::move(why));
-      const auto furthest = furthest_offset();
-      wake_after([&] { cuts_.push_back({furthest, steady_clock::now() + cut_limit, go}); });
+      wake_after([&] { cuts_.push_back({{}, steady_clock::now() + cut_limit, go}); });
     });
   }
 
   void look_at_cuts() {
     const auto now = steady_clock::now();
-    const auto has_come = [this](const cut& c) {
-      return std::ranges::all_of(shards_, [&](auto& s) { return s.door().next_offset() >= c.offset; });
-    };
-    std::vector<cut> over;
-    {
-      const std::lock_guard lock(mutex_);
-      const auto open = std::partition(cuts_.begin(), cuts_.end(), [&](const cut& c) { return !has_come(c) && now < c.until; });
-      over.assign(std::make_move_iterator(open), std::make_move_iterator(cuts_.end()));
-      cuts_.erase(open, cuts_.end());
-      is_behind_ = is_behind_ || !cuts_.empty();
+    std::unique_lock lock(mutex_);
+    auto all = std::exchange(cuts_, {});
+    lock.unlock();
+    for (auto& c : all) {
+      if (!c.offset) c.offset = furthest_offset();
+      if (std::ranges::all_of(shards_, [&](auto& s) { return s.door().next_offset() >= *c.offset; }))
+        c.go(std::nullopt);
+      else if (now >= c.until)
+        c.go(rejection::stopped("A shard has no leader, so no moment of all is known; ask again."));
+      else
+        wake_after([&] { cuts_.push_back(std::move(c)); });
     }
-    const auto too_late = [] { return rejection::stopped("A shard has no leader, so no moment of all is known; ask again."); };
-    for (const auto& c : over) c.go(now < c.until ? std::nullopt : std::optional(too_late()));
   }
 
   void outlast_leases(std::function<void()> go) {
@@ -426,6 +435,7 @@ cluster::replica_parts replica_parts_of(const std::filesystem::path& directory, 
   cluster::replica_parts parts;
   parts.directory = directory;
   parts.storage = storage::log_options_of(store);
+  parts.consensus.recent_bytes_max = std::clamp(store.log.flush_bytes / 2, share_bytes_min, parts.consensus.recent_bytes_max);
   parts.open_state = [store](const std::filesystem::path& at) { return storage::open_state_store(at, store); };
   return parts;
 }

@@ -153,8 +153,10 @@ void command_desk::serve(const std::string& node, forwarded_command command) {
 void command_desk::tick() {
   const auto now_ms = time_.steady_ms();
   std::unique_lock lock(mutex_);
+  auto again = waiting_.numbers_if(
+      [&](const waiting& w) { return !w.is_here && (now_ms >= w.deadline_ms || now_ms - w.sent_ms >= send_again_after_ms); });
+  if (again.empty()) return;
   const auto late = waiting_.take_if([&](const waiting& w) { return !w.is_here && now_ms >= w.deadline_ms; });
-  auto again = waiting_.numbers_if([&](const waiting& w) { return !w.is_here && now_ms - w.sent_ms >= send_again_after_ms; });
   lock.unlock();
   for (const auto& w : late) w.on_answer({too_late(w.left_process), {}, false});
   std::sort(again.begin(), again.end());

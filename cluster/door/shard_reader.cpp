@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/store_readers.hpp"
+#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -290,6 +291,9 @@ class shard_server {
 
 // Brings questions to a node that has a replica, and their answers back. They change nothing, and so may be sent again.
 //
+// Questions for rows go together: while one is under way, the next ones wait for its answer, or for the next tick (as by Nagle's
+// algorithm).
+//
 // Thread-safe. Calls nobody while it holds its lock.
 class shard_calls {
  public:
@@ -303,7 +307,11 @@ class shard_calls {
       lock.unlock();
       return done(no_replica_answers());
     }
-    const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, to});
+    const bool is_for_row = static_cast<question>(asked.front()) == question::value && to != parts_.node;
+    const bool is_held = is_for_row && waiting_.find(last_for_row_) != nullptr;
+    const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, is_held ? std::string() : to});
+    if (is_held) return held_.push_back(number);
+    if (is_for_row) last_for_row_ = number;
     lock.unlock();
     pass_on(number, to, asked);
   }
@@ -313,6 +321,7 @@ class shard_calls {
     const auto promised = std::make_shared<std::promise<result<std::string>>>();
     auto coming = promised->get_future();
     call(std::move(asked), [promised](result<std::string> answer) { promised->set_value(std::move(answer)); });
+    process::wake_batch::flush();
     const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
     if (coming.wait_for(wait_max) != std::future_status::ready) throw query_refused(no_replica_answers());
     auto answer = coming.get();
@@ -337,18 +346,12 @@ class shard_calls {
     const auto to = whom_to_ask();
     const auto now_ms = parts_.time.steady_ms();
     const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
-    std::vector<std::pair<std::uint64_t, std::string>> again;
     std::unique_lock lock(mutex_);
     const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || now_ms >= w.deadline_ms; });
-    for (const auto number : waiting_.numbers_if(may_be_lost)) {
-      auto& w = *waiting_.find(number);
-      w.sent_to = to;
-      w.sent_ms = now_ms;
-      again.emplace_back(number, w.asked);
-    }
-    lock.unlock();
+    held_.clear();      // nobody has them, so they go with these
+    last_for_row_ = 0;  // it may be lost
+    pass_on(waiting_.numbers_if(may_be_lost), to, std::move(lock));
     for (const auto& w : late) w.done(no_replica_answers());
-    for (const auto& [number, asked] : again) pass_on(number, to, asked);
   }
 
   void stop() {
@@ -376,20 +379,46 @@ class shard_calls {
       parts_.send(to, encode(call_kind::question, number) + asked);
   }
 
+  void pass_on(const std::vector<std::uint64_t>& numbers, const std::string& to, std::unique_lock<std::mutex> lock) {
+    const auto now_ms = parts_.time.steady_ms();
+    std::vector<std::pair<std::uint64_t, std::string>> questions;
+    for (const auto number : numbers) {
+      auto* const w = waiting_.find(number);
+      if (w == nullptr) continue;
+      w->sent_to = to;
+      w->sent_ms = now_ms;
+      questions.emplace_back(number, w->asked);
+    }
+    lock.unlock();
+    for (const auto& [number, asked] : questions) pass_on(number, to, asked);
+  }
+
+  void pass_on_held() {
+    const auto to = whom_to_ask();
+    std::unique_lock lock(mutex_);
+    if (!held_.empty()) last_for_row_ = held_.back();
+    const auto numbers = std::exchange(held_, {});
+    pass_on(numbers, to, std::move(lock));
+  }
+
   void take(std::uint64_t number, result<std::string> answer) {
     std::unique_lock lock(mutex_);
     auto* const w = waiting_.find(number);
     if (w == nullptr) return;  // it was sent twice, or is too late
     if (!answer && answer.why().kind == rejection_kind::stopped) return w->sent_to.clear();
     const auto done = waiting_.take(number).done;
+    const bool releases_held = number == last_for_row_ && !held_.empty();
     lock.unlock();
     done(std::move(answer));
+    if (releases_held) pass_on_held();
   }
 
   const shard_reader::parts& parts_;
   shard_server& server_;
   std::mutex mutex_;
   open_requests<waiting> waiting_;
+  std::uint64_t last_for_row_ = 0;   // the last question for a row that was sent
+  std::vector<std::uint64_t> held_;  // such questions, until that is answered
   bool stopped_ = false;
 };
 

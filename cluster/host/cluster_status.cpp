@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/process/process.hpp"
 namespace crema::cluster {
 
 namespace {
@@ -109,7 +110,7 @@ node_report self_report::make(std::uint64_t applied, const piece_digest& piece, 
   const auto used = std::clock();
   const std::chrono::duration<double> passed = now - std::exchange(looked_, now);
   const auto busy = static_cast<double>(used - std::exchange(used_, used)) / CLOCKS_PER_SEC;
-  const auto share = busy / (std::max(passed.count(), 0.001) * std::max(1U, std::thread::hardware_concurrency()));
+  const auto share = busy / (std::max(passed.count(), 0.001) * process::available_cores());
   std::error_code ignored;  // then the disk's own errors say more
   const auto disk = std::filesystem::space(directory_, ignored);
   return {version_,

@@ -8,9 +8,12 @@
 // Threads: one at a time. `now` is steady.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -19,7 +22,7 @@
 
 namespace crema::cluster {
 
-/// Empty: go on. Else why the state here may be old.
+/// Empty: go on. Else why the state here may be old. Must neither wait nor throw: it may run on the links' thread.
 using read_handler = std::function<void(std::optional<rejection>)>;
 
 class linearizable_reads {
@@ -80,6 +83,65 @@ class linearizable_reads {
   std::vector<known> known_;
   std::uint64_t number_;
   time asked_at_;
+};
+
+/// linearizable_reads for several threads, so that a read need not wait for the replica's: a thread that has reads asks for them, and the
+/// one that brings the answer lets them go on. Nobody is answered under its lock.
+class shared_reads {
+ public:
+  explicit shared_reads(std::uint64_t seed) : reads_(seed) {}
+
+  /// It is asked for after the next close().
+  void gather(read_handler go) {
+    const std::lock_guard lock(mutex_);
+    gathered_.push_back(std::move(go));
+  }
+  /// What has gathered will share a question. `now_ms`: as of current_at_ms().
+  void close(linearizable_reads::time now, std::int64_t now_ms) {
+    const std::lock_guard lock(mutex_);
+    if (gathered_.empty()) return;
+    const auto end = [this, now_ms, all = std::make_shared<group>(std::exchange(gathered_, {}))](std::optional<rejection> why) {
+      if (!why) current_at_ms_ = std::max(current_at_ms_, now_ms);
+      ended_.emplace_back(std::move(*all), std::move(why));
+    };
+    reads_.add(end, now);
+  }
+  void answer(std::uint64_t number, std::uint64_t index) {
+    const std::lock_guard lock(mutex_);
+    reads_.answer(number, index);
+  }
+  /// `ask`: as of linearizable_reads, and called under the lock. `applied`: how far the state has come; none: as far as was said last.
+  void advance(auto ask, linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
+    std::unique_lock lock(mutex_);
+    applied_ = applied.value_or(applied_);
+    reads_.advance(ask, applied_, now);
+    const auto ended = std::exchange(ended_, {});
+    lock.unlock();
+    for (const auto& [all, why] : ended)
+      for (const auto& go : all) go(why);
+  }
+
+  /// Before an empty state takes the place of the present one.
+  void forget_state() {
+    const std::lock_guard lock(mutex_);
+    applied_ = 0;
+    current_at_ms_ = -1;
+  }
+  /// Then the state had all that was acknowledged. -1: that was never known of it.
+  std::int64_t current_at_ms() const {
+    const std::lock_guard lock(mutex_);
+    return current_at_ms_;
+  }
+
+ private:
+  using group = std::vector<read_handler>;
+
+  mutable std::mutex mutex_;
+  group gathered_;
+  linearizable_reads reads_;
+  std::vector<std::pair<group, std::optional<rejection>>> ended_;
+  std::uint64_t applied_ = 0;
+  std::int64_t current_at_ms_ = -1;
 };
 
 /// Until when a leader answers reads without asking anybody: so long no other node can lead.

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -22,7 +23,9 @@ using storage::storage_errc;
 using storage::storage_error;
 
 constexpr auto tick_every = 50ms;
-constexpr auto gather_reads_for = 1ms;  // so many questions a second, however many read
+constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follower gives up its leader
+constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
+constexpr auto notices_wait_max = 5ms;
 constexpr std::uint64_t look_around_ticks = 10;
 constexpr auto report_is_old = 3s;
 constexpr std::uint64_t piece_bytes = 512U << 10U;  // hashed in 1 to 3 ms
@@ -52,6 +55,7 @@ shard_host::shard_host(host_parts parts)
   auto& r = parts_.replica;
   r.order = this;
   r.consensus.seed = parts_.seed;
+  r.consensus.heartbeat_ticks = heartbeat_ticks;
   r.send = [this](const outgoing& o) { send_raft(o); };
   r.on_read = [this](const read_state& s) {
     lease_.answered(s.read);
@@ -59,6 +63,7 @@ shard_host::shard_host(host_parts parts)
   };
   r.on_applying = [this](std::uint64_t index) { readable_up_to_ = index; };
   r.on_applied = [this](std::string_view changes) {
+    holds_notices_ = is_busy_ = changes.size() >= large_entry_bytes && replica_->is_ready_to_lead();
     if (!asks_for_digest(changes)) return;
     if (replica_->agreement().status().committed > replica_->applied() + 100) return;  // it catches up: nobody waits for this digest
     const auto now = replica_->state().read();
@@ -111,7 +116,7 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
   link_events events;
   events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
     if (take_at_once(node, channel, message)) return;
-    post([this, node, channel, m = std::move(message)] { on_message(node, channel, m); });
+    post([this, node, channel, m = std::move(message)] { on_message(node, channel, m); }, channel != report_channel);
   };
   events.unreachable = [this](const std::string& node) {
     post([this, node] {
@@ -128,7 +133,7 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
   shown_.nodes = read_nodes(*replica_);
   for (const auto& [name, row] : shown_.nodes) learn(name, row);
   show_metrics();
-  take_messages_at_once(true);
+  has_started_ = true;
   lead_thread_ = std::thread([this] { follow_lead(); });
   replica_thread_ = std::thread([this] { run(); });
 }
@@ -150,57 +155,60 @@ void shard_host::stop() {
   lock.unlock();
   changed_.notify_all();
   replica_thread_.join();
-  take_messages_at_once(false);
+  open_.reset();
+  left_.get_future().wait();
   if (reader_) reader_->stop();
 }
 
-void shard_host::take_messages_at_once(bool yes) {
-  const std::lock_guard lock(at_once_mutex_);
-  takes_at_once_ = yes;
-}
-
-void shard_host::post(std::function<void()> work) {
+void shard_host::post(std::function<void()> work, bool is_urgent) {
   {
     const std::lock_guard lock(mutex_);
     work_.push_back(std::move(work));
+    if (!is_urgent) return;
+    is_urgent_ = true;
   }
-  changed_.notify_one();
+  process::wake_batch::wake(&changed_, [entrance = entrance_] {
+    if (const auto host = entrance.lock()) host->changed_.notify_one();
+  });
 }
 
 // ---- the replica's thread
 
 void shard_host::run() try {
-  auto next_tick = steady_clock::now() + tick_every;
+  static const auto first_tick = steady_clock::now();  // of this process: shards that tick together share wake-ups and writes
+  const auto tick_after = [](steady_clock::time_point now) { return now + tick_every - (now - first_tick) % tick_every; };
+  auto next_tick = tick_after(steady_clock::now());
   const auto hand_over_until = [this] { return replica_->agreement().status().as == role::leader && replica_->who().voters.size() > 1; };
   std::optional<steady_clock::time_point> ends_at;
-  auto next_question = steady_clock::now();
   for (;;) {
     std::deque<std::function<void()>> work;
-    std::vector<read_handler> readers;
     {
       std::unique_lock lock(mutex_);
-      while (work_.empty() && !(stopping_ && !ends_at)) {
-        const auto until = gathered_.empty() ? next_tick : std::min(next_tick, next_question);
-        if (steady_clock::now() >= until) break;
-        changed_.wait_until(lock, until);
-      }
+      const auto until = held_notices_.empty() ? next_tick : std::min(next_tick, notices_due_at_);
+      changed_.wait_until(lock, until, [&] { return std::exchange(is_urgent_, false) || (stopping_ && !ends_at); });
       work.swap(work_);
-      if (const auto now = steady_clock::now(); !gathered_.empty() && now >= next_question) {
-        readers.swap(gathered_);
-        next_question = now + gather_reads_for;
-      }
       if (stopping_ && !ends_at) ends_at = steady_clock::now() + 1s;
     }
+    // A tick by itself syncs nothing, unless it looks around. So what it sends can wait for its end.
+    std::optional<process::wake_batch> together;
+    if (work.empty() && (ticks_ + 1) % look_around_ticks != 0) together.emplace();
     for (auto& w : work) w();
-    for (auto& go : readers) reads_.add(std::move(go), steady_clock::now());
     if (steady_clock::now() >= next_tick) {
       tick();
-      next_tick = std::max(next_tick + tick_every, steady_clock::now());
+      const bool is_idle = replica_->applied() == 0 && has_fresh_news() && ticks_ % 2 == 0;  // it has no replica: Raft has no use for time
+      if (is_idle) ++ticks_;
+      next_tick = tick_after(steady_clock::now() + (is_idle ? tick_every : 0ms));
     }
     replica_->advance();
+    holds_notices_ = false;
+    if (steady_clock::now() >= notices_due_at_) send_notices();
     look_at_replica();
     const auto applied = has_replica_ ? replica_->applied() : news_ ? news_->applied : 0;
-    reads_.advance([this](std::uint64_t n) { return ask_who_leads(n); }, applied, steady_clock::now());
+    reads_.close(steady_clock::now(), since_boot_ms());
+    {
+      const process::wake_batch readers;
+      reads_.advance([this](std::uint64_t n) { return ask_who_leads(n); }, steady_clock::now(), applied);
+    }
     replica_->advance();
     look_around();
     tell_news();
@@ -210,6 +218,9 @@ void shard_host::run() try {
 
 void shard_host::tick() {
   replica_->tick();
+  const auto sent_before = raft_messages_;
+  replica_->advance();
+  const bool has_beaten = raft_messages_ != sent_before || replica_->who().voters.size() == 1;
   if (++ticks_ % 2 == 0) {
     desk_->tick();
     requests_->tick();
@@ -219,13 +230,15 @@ void shard_host::tick() {
   if (founding_ && ticks_ % 2 == 0) seek_cluster();
   if (ticks_ % 4 == 0) announce();
   if (hand_over_) look_at_hand_over();
-  if (lease_wanted_.exchange(false)) reads_.add([](const std::optional<rejection>&) {}, steady_clock::now());
+  const auto nobody_waits = [](const std::optional<rejection>&) {};
+  if (has_beaten && lease_wanted_.exchange(false)) reads_.gather(nobody_waits);  // the question goes with the heartbeat
   if (ticks_ % look_around_ticks != 0) return;
+  const process::wake_batch reports;
   look_at_nodes();
   report();
   compare_states();
   replica_->state().make_room();
-  if (state_age_wanted_.exchange(false)) ask_majority([](const std::optional<rejection>&) {});
+  if (state_age_wanted_.exchange(false)) reads_.gather(nobody_waits);
 }
 
 void shard_host::report() {
@@ -320,16 +333,16 @@ bool shard_host::ask_who_leads(std::uint64_t question) {
 
 void shard_host::on_read(const std::string& node, std::string_view message) {
   const auto [question, index] = decode_read(message);
-  if (index) return reads_.answer(question, *index);
+  if (index) return;  // take_read_at_once() has the answers
   const auto answer = [this, node, question = question](const std::optional<rejection>& why) {
-    if (why) return;
+    if (why || !replica_->is_ready_to_lead()) return;  // a replica that has begun anew meanwhile would tell index 0
     if (!is_voter(node)) tell_news_to(node);
     send(node, read_channel, encode(question, replica_->applied()));
   };
   if (!replica_->is_ready_to_lead()) return;  // it will ask again
   lease_wanted_ = true;
   if (since_boot_ms() < lease_until_ms_) return answer(std::nullopt);
-  reads_.add(answer, steady_clock::now());
+  ask_majority(answer);
 }
 
 void shard_host::transfer_to(replica_id next) {
@@ -349,18 +362,23 @@ void shard_host::learn(const std::string& name, const node_row& row) {
 
 // On the links' thread: what needs nothing of the replica's, which may be waiting for the disk.
 bool shard_host::take_at_once(const std::string& node, std::uint32_t channel, const std::string& message) {
-  const std::lock_guard lock(at_once_mutex_);
-  if (!takes_at_once_) return false;
-  if (channel == read_channel) return answer_by_lease(node, message);
+  const auto entered = entrance_.lock();
+  if (!entered || !has_started_) return false;
+  if (channel == read_channel) return take_read_at_once(node, message);
   if (channel != desk_channel && channel != reader_channel) return false;
   on_message(node, channel, message);
   return true;
 }
 
 // A node that gets news is answered behind them, by the replica's thread.
-bool shard_host::answer_by_lease(const std::string& node, std::string_view message) try {
+bool shard_host::take_read_at_once(const std::string& node, std::string_view message) try {
   const auto [question, index] = decode_read(message);
-  if (index || since_boot_ms() >= lease_until_ms_ || !is_voter(node)) return false;
+  if (index) {
+    reads_.answer(question, *index);
+    advance_reads();
+    return true;
+  }
+  if (since_boot_ms() >= lease_until_ms_ || !is_voter(node)) return false;
   lease_wanted_ = true;
   send(node, read_channel, encode(question, readable_up_to_.load()));
   return true;
@@ -436,10 +454,18 @@ void shard_host::on_state(const std::filesystem::path& file) {
 }
 
 void shard_host::send_raft(const outgoing& o) {
+  ++raft_messages_;
   const auto to = o.what.to;
   const auto name = names_.find(to);
   if (name == names_.end()) return post([this, to] { replica_->agreement().report_unreachable(to); });
   auto bytes = encode(envelope{own_, o.what.snapshot, o.what.payload});
+  if (holds_notices_ && o.what.payload.size() <= notice_bytes_max && o.state.empty()) {
+    if (held_notices_.empty()) notices_due_at_ = steady_clock::now() + notices_wait_max;
+    held_notices_.emplace_back(name->second, std::move(bytes));
+    return;
+  }
+  const process::wake_batch together;
+  send_notices();
   if (o.state.empty()) {
     if (!send(name->second, raft_channel, std::move(bytes))) post([this, to] { replica_->agreement().report_unreachable(to); });
     return;
@@ -451,6 +477,12 @@ void shard_host::send_raft(const outgoing& o) {
                         replica_->agreement().report_snapshot(to, sent);
                       });
                     });
+}
+
+// Raft tells followers of each commit at once, and they answer. Where entries are large, the next one is about to follow: so that goes with
+// it, and spares all nodes a wake-up and a write. What is lost, a heartbeat tells again.
+void shard_host::send_notices() {
+  for (auto& [node, message] : std::exchange(held_notices_, {})) send(node, raft_channel, std::move(message));
 }
 
 std::vector<std::string> shard_host::reachable() const {
@@ -495,29 +527,35 @@ void shard_host::await_linearizable(read_handler go) {
     lease_wanted_ = true;
     return go(std::nullopt);
   }
-  bool is_first = false;
-  {
-    const std::lock_guard lock(mutex_);
-    is_first = gathered_.empty();
-    gathered_.push_back(noting_age(std::move(go)));
-  }
-  if (is_first) changed_.notify_one();
+  reads_.gather(std::move(go));
+  process::wake_batch::wake(&reads_, [entrance = entrance_] {
+    const auto host = entrance.lock();
+    if (!host) return;
+    host->reads_.close(steady_clock::now(), since_boot_ms());
+    host->advance_reads();
+  });
+}
+
+// A first question to another node that leads needs nothing of the replica. Its thread asks all others.
+void shard_host::advance_reads() {
+  const auto ask = [this](std::uint64_t question) {
+    std::unique_lock lock(lead_mutex_);
+    const auto leader = lead_.here ? std::string() : lead_.node;
+    lock.unlock();
+    if (!leader.empty() && std::exchange(last_question_, question) != question && send(leader, read_channel, encode(question))) return true;
+    post([] {});
+    return false;
+  };
+  reads_.advance(ask, steady_clock::now());
 }
 
 void shard_host::ask_majority(read_handler go) {
-  post([this, go = noting_age(std::move(go))] { reads_.add(go, steady_clock::now()); });
-}
-
-read_handler shard_host::noting_age(read_handler go) {
-  return [this, go = std::move(go), asked_ms = since_boot_ms()](std::optional<rejection> why) {
-    if (!why) current_at_ms_ = std::max(current_at_ms_.load(), asked_ms);
-    go(std::move(why));
-  };
+  post([this, go = std::move(go)] { reads_.gather([this, go](const std::optional<rejection>& why) { post([go, why] { go(why); }); }); });
 }
 
 std::int64_t shard_host::lag_ms() noexcept {
   state_age_wanted_ = true;
-  const auto current_at_ms = current_at_ms_.load();
+  const auto current_at_ms = reads_.current_at_ms();
   return current_at_ms < 0 ? unknown_lag_ms : since_boot_ms() - current_at_ms;
 }
 

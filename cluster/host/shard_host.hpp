@@ -5,6 +5,8 @@
 //               ▼
 //   actors start on its state ──▶ the desk is told ──▶ … the lead is lost ──▶ the desk is told ──▶ the actors end
 //
+// Reads and commands do not pass that thread: those that bring them send them on, and the links' thread takes the answers (ADR 81).
+//
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over. Another thread starts and ends them,
 // as that may take a while, and Raft must not wait.
 //
@@ -22,6 +24,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -134,16 +137,16 @@ class shard_host final : public storage::commit_order, public door_host {
     friend bool operator==(const lead_state&, const lead_state&) = default;
   };
 
-  void post(std::function<void()> work);
+  /// To the replica's thread. What is not urgent may wait for its next tick.
+  void post(std::function<void()> work, bool is_urgent = true);
   /// As await_linearizable(), whatever the lease says. Answered on the replica's thread.
   void ask_majority(read_handler go);
-  /// `go`, and the state here was as new as that says when this was called.
-  read_handler noting_age(read_handler go);
+  /// From any thread but the replica's.
+  void advance_reads();
   void show_metrics();
   bool is_voter(const std::string& node) const;
-  void take_messages_at_once(bool yes);
   bool take_at_once(const std::string& node, std::uint32_t channel, const std::string& message);
-  bool answer_by_lease(const std::string& node, std::string_view message);
+  bool take_read_at_once(const std::string& node, std::string_view message);
 
   // The replica's thread; what sees to members is in shard_members.cpp
   void run();
@@ -170,6 +173,7 @@ class shard_host final : public storage::commit_order, public door_host {
   void on_founding(const founding_message& m);
   void on_state(const std::filesystem::path& file);
   void send_raft(const outgoing& o);
+  void send_notices();
   void learn(const std::string& name, const node_row& row);
   void look_at_nodes();
   std::string leader_name() const;
@@ -200,19 +204,22 @@ class shard_host final : public storage::commit_order, public door_host {
   telemetry::metrics* metrics_ = nullptr;
   int metrics_refresh_ = 0;
 
-  std::mutex mutex_;  // the next four
+  std::mutex mutex_;  // the next three
   std::condition_variable changed_;
   std::deque<std::function<void()>> work_;
-  std::vector<read_handler> gathered_;  // reads that will share a question
-  bool stopping_ = false;
+  bool is_urgent_ = false, stopping_ = false;
 
-  std::mutex at_once_mutex_;  // held while the links' thread works here
-  bool takes_at_once_ = false;
+  // Held by other threads while they work here. stop() lets go of it, and waits for them.
+  std::promise<void> left_;
+  std::shared_ptr<shard_host> open_{this, [](shard_host* host) { host->left_.set_value(); }};
+  const std::weak_ptr<shard_host> entrance_ = open_;
+  std::atomic<bool> has_started_{false};
+
+  shared_reads reads_;
+  std::uint64_t last_question_ = 0;  // to the leader itself; under the lock of reads_
 
   // Of the replica's thread
   std::optional<founding> founding_;  // until it knows of a cluster
-  linearizable_reads reads_;
-  std::uint64_t last_question_ = 0;  // to the leader itself
   std::map<replica_id, std::string> names_;
   std::map<std::string, std::string> addresses_;  // by name
   membership members_;
@@ -226,9 +233,13 @@ class shard_host final : public storage::commit_order, public door_host {
     std::chrono::steady_clock::time_point until;
     membership::answer done;
   };
-  std::optional<hand_over> hand_over_;                 // under way: no actors run here
-  std::chrono::steady_clock::time_point gives_up_at_;  // not again before
-  std::uint64_t ticks_ = 0;
+  std::optional<hand_over> hand_over_;                             // under way: no actors run here
+  std::chrono::steady_clock::time_point gives_up_at_;              // not again before
+  std::uint64_t ticks_ = 0, raft_messages_ = 0;                    // so far
+  bool is_busy_ = false;                                           // this one leads, and its last entry was large
+  bool holds_notices_ = false;                                     // and was committed just now
+  std::vector<std::pair<std::string, std::string>> held_notices_;  // of that: to whom, and what
+  std::chrono::steady_clock::time_point notices_due_at_;
   std::optional<shard_news> news_;  // the latest; none while this node has a replica
   std::chrono::steady_clock::time_point news_came_at_, news_told_at_;
   std::uint64_t news_told_of_ = 0;   // how far the state had come then
@@ -250,7 +261,6 @@ class shard_host final : public storage::commit_order, public door_host {
   std::string actors_failure_;
   bool ending_ = false;
 
-  std::atomic<std::int64_t> current_at_ms_{-1};  // after boot: then the state had all that was acknowledged; -1: not since this began
   std::atomic<bool> state_age_wanted_{false};
   std::atomic<std::uint64_t> readable_up_to_{0};  // no reader of a leader's state has seen an entry behind it
   std::atomic<bool> has_replica_{true};

@@ -17,8 +17,8 @@ using std::chrono::steady_clock;
 namespace {
 
 constexpr auto compare_every = 2s;
-constexpr auto news_every = 20ms;  // at the most, while the state changes
-constexpr auto news_are_old = 1s;  // each announcement is answered by some, five times a second
+constexpr auto news_every = 20ms, busy_news_every = 80ms;  // at the most, while the state changes; while its entries are large
+constexpr auto news_are_old = 1s;                          // each announcement is answered by some, at least twice a second
 
 }  // namespace
 
@@ -65,6 +65,8 @@ void shard_host::announce() {
   const bool is_voter = has_replica_ && has(replica_->who().voters, own_.replica) && known != nodes.end() && known->second == own_;
   // One that hears of no leader may have been removed while it was away: its own copy does not tell.
   if (is_voter && replica_->agreement().status().leader != 0) return;
+  // One that has no replica, and is not to get one, only keeps its news fresh.
+  if (ticks_ % 8 != 0 && has_fresh_news() && replica_->applied() == 0 && !is_member(news_->who, own_.replica)) return;
   const announcement a{parts_.owner.node, own_, replica_->applied()};
   if (replica_->is_ready_to_lead()) return consider(a);
   if (const auto leader = leader_name(); !leader.empty() && send(leader, membership_channel, encode(a))) return;
@@ -82,7 +84,7 @@ void shard_host::consider(const announcement& a) {
   if (members_.consider(*replica_, a, steady_clock::now())) return;
   // It will put its data aside, so this must not be the word of a leader that was replaced without knowing. A majority confirms it first.
   ask_majority([this, a](const std::optional<rejection>& why) {
-    if (why || is_member(replica_->who(), a.row.replica)) return;
+    if (why || !replica_->is_ready_to_lead() || is_member(replica_->who(), a.row.replica)) return;
     const auto nodes = read_nodes(*replica_);
     const bool has_moved = parts_.placement.replicas != 0 && nodes.contains(a.name) && nodes.at(a.name).replica == a.row.replica;
     send(a.name, renewal_channel, encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
@@ -181,6 +183,7 @@ void shard_host::renew(const renewal& r) {
     telemetry::log(telemetry::level::error, "the data here are not those of the other nodes; they are kept aside, and copied anew",
                    {{"kept", kept.string()}});
   if (moved || news_ || parts_.placement.replicas != 0) note_no_replica();
+  reads_.forget_state();
   auto alone = state_.replacing();
   replica_.reset();
   std::filesystem::remove_all(kept);
@@ -194,7 +197,6 @@ void shard_host::renew(const renewal& r) {
   parts_.seed += 2;
   own_.replica = parts_.seed | 1U;
   hashed_ = {};
-  current_at_ms_ = -1;
   begin_replica({});
   alone.unlock();
   if (!moved) return;
@@ -216,7 +218,7 @@ shard_news shard_host::own_news() const {
 void shard_host::tell_news() {
   if (parts_.placement.replicas == 0 || news_told_of_ == replica_->applied() || !replica_->is_ready_to_lead()) return;
   const auto now = steady_clock::now();
-  if (now - news_told_at_ < news_every) return;
+  if (now - news_told_at_ < (is_busy_ ? busy_news_every : news_every)) return;
   news_told_at_ = now;
   news_told_of_ = replica_->applied();
   const auto news = own_news();

@@ -154,8 +154,8 @@ void connection::send(const frame& f) {
   write();
 }
 
-void connection::send(const std::string& frames) {
-  unwritten_ += frames;
+void connection::send(std::string frames) {
+  unwritten_ = unwritten_.empty() ? std::move(frames) : std::move(unwritten_) + frames;
   write();
 }
 

@@ -66,7 +66,7 @@ class connection : public std::enable_shared_from_this<connection> {
   /// From now on it has another user, which may also allow another silence.
   void hand_to(std::shared_ptr<connection_user> user, std::chrono::milliseconds silence_max);
   void send(const frame& f);
-  void send(const std::string& frames);
+  void send(std::string frames);
   bool writing() const noexcept { return !being_written_.empty(); }
   /// No more frames, until read_on(), which on_frame does not call. Meanwhile the other side may be silent.
   void stop_reading() noexcept { reading_ = false; }

@@ -74,6 +74,7 @@ bool message_queue::push(std::uint32_t channel, std::string message) {
 
 std::string message_queue::take() {
   std::string frames;
+  frames.reserve(std::min(bytes_ + frame_head_bytes, 2 * (frame_head_bytes + frame_payload_max)));
   while (!turns_.empty() && frames.size() < frame_payload_max) {
     const auto channel = turns_.front();
     turns_.pop_front();
@@ -87,10 +88,7 @@ std::string message_queue::take() {
       taken = 0;
       messages.pop_front();
     }
-    if (messages.empty())
-      lines_.erase(channel);
-    else
-      turns_.push_back(channel);
+    if (!messages.empty()) turns_.push_back(channel);
   }
   return frames;
 }

@@ -105,13 +105,13 @@ class message_queue {
 
  private:
   struct line {
-    std::deque<std::string> messages;  // at least one
-    std::size_t taken = 0;             // bytes of the first one
+    std::deque<std::string> messages;
+    std::size_t taken = 0;  // bytes of the first one
   };
 
   std::size_t bytes_ = 0;
   std::map<std::uint32_t, line> lines_;  // by channel
-  std::deque<std::uint32_t> turns_;      // each channel of lines_ once
+  std::deque<std::uint32_t> turns_;      // each channel that has messages, once
 };
 
 /// Makes messages of their frames again.

@@ -15,6 +15,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/tls/certificates.hpp"
 #include "cluster/links/connection.hpp"
@@ -84,9 +85,9 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
         ++state_.messages_dropped;
         return false;
       }
-      if (std::exchange(writes_, true)) return true;
+      if (writes_) return true;
     }
-    net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });
+    process::wake_batch::wake(this, [self = shared_from_this()] { self->write_soon(); });
     return true;
   }
 
@@ -184,6 +185,15 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
     wait_ = std::min(2 * wait_, wait_max);
   }
 
+  // Any thread.
+  void write_soon() {
+    {
+      const std::lock_guard lock(mutex_);
+      if (std::exchange(writes_, true)) return;
+    }
+    net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });
+  }
+
   void write_next() {
     const auto c = connection_.lock();
     if (!c || c->writing()) return;  // on_written() calls again
@@ -194,7 +204,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
       writes_ = !frames.empty();
       state_.bytes_sent += frames.size();
     }
-    if (!frames.empty()) c->send(frames);
+    if (!frames.empty()) c->send(std::move(frames));
   }
 
   void send_delayed() {
@@ -437,6 +447,7 @@ class tcp_links final : public link_port {
 
  private:
   void run() {
+    const process::wake_batch round([this] { net::post(engine_.io, &process::wake_batch::flush); });
     while (true) {
       try {
         engine_.io.run();

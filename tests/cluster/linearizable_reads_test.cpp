@@ -118,4 +118,68 @@ TEST_CASE("current reads: given a state that does not come as far as it must, th
   CHECK(!r.reads.waiting());
 }
 
+namespace {
+
+struct shared_reader {
+  void read() {
+    reads.gather([this](const std::optional<rejection>& why) { gone += why ? 0 : 1; });
+  }
+  void advance(std::optional<std::uint64_t> applied = {}) {
+    reads.advance([this](std::uint64_t number) { return asked.push_back(number), true; }, {}, applied);
+  }
+
+  shared_reads reads{7};
+  std::vector<std::uint64_t> asked;
+  int gone = 0;
+};
+
+}  // namespace
+
+TEST_CASE("shared reads: those that have gathered share a question, and later ones are not answered by it") {
+  shared_reader r;
+  r.read();
+  r.read();
+  r.advance(5);
+  CHECK(r.asked.empty());
+  r.reads.close({}, 100);
+  r.advance();
+  r.read();
+  r.reads.close({}, 200);
+  r.reads.answer(r.asked.at(0), 5);
+  r.advance();
+  CHECK(r.gone == 2);
+  CHECK(r.reads.current_at_ms() == 100);
+  CHECK(r.asked.size() == 2);
+}
+
+TEST_CASE("shared reads: a state that was forgotten lets no read go on, and its age is not known") {
+  shared_reader r;
+  for (const bool forgets : {false, true}) {
+    r.read();
+    r.reads.close({}, 100);
+    r.advance(5);
+    if (forgets) r.reads.forget_state();
+    r.reads.answer(r.asked.back(), 5);
+    r.advance();
+  }
+  CHECK(r.gone == 1);
+  CHECK(r.reads.current_at_ms() == -1);
+  r.advance(5);
+  CHECK(r.gone == 2);
+}
+
+TEST_CASE("shared reads: one that goes on may begin the next") {
+  shared_reader r;
+  r.reads.gather([&r](const auto&) {
+    r.read();
+    r.reads.close({}, 0);
+    r.advance();
+  });
+  r.reads.close({}, 0);
+  r.advance(5);
+  r.reads.answer(r.asked.at(0), 5);
+  r.advance();
+  CHECK(r.asked.size() == 2);
+}
+
 }  // namespace crema::cluster::linearizable_reads_test

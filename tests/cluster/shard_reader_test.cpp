@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 #include <chrono>
 
+#include "base/process/wake_batch.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/http/fake_front_door.hpp"
@@ -20,7 +21,7 @@ namespace {
 
 constexpr std::chrono::milliseconds time_limit{4500};  // not the default
 
-/// "leader" and "other" have replicas, "asker" has none. Messages arrive at once, or are lost.
+/// "leader" and "other" have replicas, "asker" has none. Messages arrive at once, or are held, or lost.
 struct three_readers {
   struct node {
     std::unique_ptr<storage::store> state = storage::make_memory_store();
@@ -38,7 +39,10 @@ struct three_readers {
         go(std::nullopt);
       };
       const auto send = [this, name](const std::string& to, const std::string& message) {
-        if (!loses) nodes.at(to).reader->receive(name, message);
+        if (holds)
+          under_way.emplace_back([=, this] { nodes.at(to).reader->receive(name, message); });
+        else if (!loses)
+          nodes.at(to).reader->receive(name, message);
       };
       n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
                                                                     time,
@@ -73,6 +77,9 @@ struct three_readers {
     });
     return told;
   }
+  void deliver() {
+    for (const auto& bring : std::exchange(under_way, {})) bring();
+  }
   void pass(std::int64_t ms) {
     time.ms += ms;
     asker().tick();
@@ -82,7 +89,8 @@ struct three_readers {
   const tests::temporary_directory directory;
   hand_clock time;
   std::string leader = "leader";
-  bool loses = false;
+  bool loses = false, holds = false;
+  std::vector<std::function<void()>> under_way;  // each brings a message that was held
   std::map<std::string, node> nodes;
 };
 
@@ -115,6 +123,46 @@ TEST_CASE("shard reader: what is lost is asked again, and at once of a new leade
   t.leader = "other";
   t.pass(1);
   CHECK(*second == "cup 1");
+}
+
+TEST_CASE("shard reader: questions for rows wait for the answer to the one before, and then go together") {
+  three_readers t;
+  t.put_cup("leader", 3, 5);
+  t.holds = true;
+  const auto first = t.fetch(1), second = t.fetch(2), third = t.fetch(3);
+  CHECK(t.under_way.size() == 1);
+  t.deliver();
+  t.deliver();
+  CHECK(*first == "none");
+  CHECK(t.under_way.size() == 2);
+  t.deliver();
+  t.deliver();
+  CHECK(*second == "none");
+  CHECK(*third == "cup 3");
+}
+
+TEST_CASE("shard reader: a question that is lost holds up others until the next tick only") {
+  three_readers t;
+  t.loses = true;
+  const auto lost = t.fetch(1);
+  t.loses = false;
+  const auto held = t.fetch(2);
+  t.pass(100);
+  CHECK(*held == "none");
+  CHECK(*t.fetch(3) == "none");
+  CHECK(*lost == "waits");
+}
+
+TEST_CASE("shard reader: a thread that keeps its wake-ups lets go of them before it waits for an answer") {
+  three_readers t;
+  t.put("leader", table::meta, "a", "1");
+  t.holds = true;
+  const process::wake_batch round;
+  process::wake_batch::wake(&t, [&t] {
+    t.holds = false;
+    t.deliver();
+  });
+  CHECK(t.asker().read()->get(table::meta, "a") == "1");
 }
 
 TEST_CASE("shard reader: a question is answered until just before its time limit, and refused at it") {

@@ -380,3 +380,13 @@ def test_a_node_comes_with_the_load_and_goes_with_it(cluster, tmp_path):
         scaler.wait()
         if process_id.exists():
             subprocess.run(["kill", "-9", process_id.read_text().strip()], stderr=subprocess.DEVNULL)
+
+
+@pytest.mark.parametrize("settings, mib", [({"cluster.shards": 3}, 8), ({"cluster.shards": 6, "cluster.replicas": 2}, 6), ({"cluster.shards": 8}, 4)])
+def test_the_replicas_on_a_node_share_the_size_of_a_segment(tmp_path, settings, mib):
+    cluster = Cluster(tmp_path, settings={"data.logSegmentBytes": 24 << 20, **settings})
+    try:
+        cluster.start()
+        assert {segment.stat().st_size for segment in cluster.nodes["n1"].data.glob("*/log/*.log")} == {mib << 20}
+    finally:
+        cluster.end()

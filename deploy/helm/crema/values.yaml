@@ -71,4 +71,4 @@ serviceMonitor:
 autoscaling:
   enabled: false
   nodesMax: 5
-  load: 700m             # mean share of the machines' processors' time from which on a node is added
+  load: 700m             # mean share of a node's cores (its limit in whole cores, else the machine's) from which on one is added
