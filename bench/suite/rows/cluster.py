@@ -29,11 +29,10 @@ def three_nodes(bench, name):
 
 
 def cost_us(nodes, load):
-    """(load's result, processor time of an order over all nodes)."""
-    pids = [n.process.pid for n in nodes]
-    before = sum(map(processor_s, pids))
+    """(load's result, processor time of an order on each node)."""
+    before = [processor_s(n.process.pid) for n in nodes]
     result = load()
-    return result, (sum(map(processor_s, pids)) - before) * 1e6 / result.requests
+    return result, [(processor_s(n.process.pid) - then) * 1e6 / result.requests for n, then in zip(nodes, before)]
 
 
 def measure(bench):
@@ -44,9 +43,10 @@ def measure(bench):
             def post(nodes, port, n, seconds, connections=connections):
                 return cost_us(nodes, lambda: run(port, "post", seed=n, connections=connections, seconds=seconds))
             pairs += measure_in_turn(bench, f"cluster, {connections} connections", lambda n, s: post([alone], alone.port, n, s),
-                                     lambda n, s: post(cluster.running(), leader.port, n, s))
+                                     lambda n, s: post([leader, *cluster.followers()], leader.port, n, s))
     return RowResult("cluster", [
-        Metric("processor time of an order / alone", "", [own[1] / one[1] for one, own in busy], at_most(2.2)),
+        Metric("processor time of an order / alone", "", [sum(own[1]) / one[1][0] for one, own in busy], at_most(2.2)),
+        Metric("the same of a follower / alone", "", [sum(own[1][1:]) / 2 / one[1][0] for one, own in busy], at_most(0.2)),
         Metric("orders / alone", "", [own[0].per_second / one[0].per_second for one, own in busy]),
         Metric("orders", "/s", [own[0].per_second for _, own in busy]),
         Metric("p50 of a single customer / alone", "", [own[0].p50_ms / one[0].p50_ms for one, own in quiet], at_most(1.8)),

@@ -1,6 +1,8 @@
-"""Does a cluster carry more than one of its nodes? Each is held to a share of a core, as if it had a small machine of its own."""
+"""Does a cluster carry more than one of its nodes? Each is held to a share of one core, as if it had a small machine of its own."""
 
 import contextlib
+import functools
+import os
 import pathlib
 import shutil
 
@@ -16,6 +18,12 @@ LOADS = {"orders": ["post"], "reads": ["get", 500]}
 GOALS = {"orders": {3: 1.6, 6: 3}, "reads": {3: 2.4, 6: 4.5}}
 PERIOD_US = 10_000
 GROUPS = pathlib.Path("/sys/fs/cgroup")
+
+
+def on_one_core(number):
+    """What a node's command begins with. A quota alone would let its threads run side by side, which no small machine does."""
+    cores = sorted(os.sched_getaffinity(0))
+    return ["taskset", "--cpu-list", str(cores[number % len(cores)])]
 
 
 @contextlib.contextmanager
@@ -65,8 +73,10 @@ def measure_with(bench, count, share):
     shutil.rmtree(directory, ignore_errors=True)
     settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
     cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
+    for number, one in enumerate(cluster.nodes.values()):
+        one.prefix = on_one_core(number)
     try:
-        with node(bench.directory / "alone", bench.settings) as alone:
+        with node(bench.directory / "alone", bench.settings, make=functools.partial(crema.Node, prefix=on_one_core(0))) as alone:
             cluster.start()
             crema.wait_until(lambda: spread(cluster), 30, "each node leads a shard")
             ports = [one.port for one in cluster.nodes.values()]
