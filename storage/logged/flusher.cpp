@@ -130,7 +130,7 @@ void flusher::set_now(in_memory next) {
 bool flusher::put_aside(bool at_once) {
   const std::scoped_lock guard(changing_, mutex_);
   const auto present = now();
-  if (at_once) pool_ = std::make_shared<chunk_pool>();  // the old one goes with the last memtable that uses it
+  if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
   if (present->flushing || present->active->empty() || stopping_) return false;
   if (!at_once && present->active->bytes() < due_bytes()) return false;
   const auto fresh = std::make_shared<memtable>(present->active->published(), pool_);
