@@ -50,7 +50,7 @@ def is_there(folder, path):
 
 
 def missing_paths(root, page, text, pattern):
-    folders = {entry.name for entry in root.iterdir() if entry.is_dir() and entry.name != "build"}
+    folders = {entry.name for entry in root.iterdir() if entry.is_dir() and entry.name not in ("build", "data")}  # run.sh makes these
     written_by_the_reader = MADE.findall(text)
     for path in pattern.findall(FENCE.sub("", text)):
         if path.split("/")[0] in folders and path not in written_by_the_reader and not any(is_there(f, path) for f in (root, page.parent)):
