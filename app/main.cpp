@@ -252,8 +252,8 @@ void serve_until_signal(const cli::serve_options& options, const process::signal
 }
 
 int serve(const cli::serve_options& options) {
-  const process::signals signals;  // before any thread is started
-  if (process::available_cores() == 1) process::schedule_as_batch();  // all of them: one that interrupts its waker finds a single message
+  const process::signals signals;                                     // before any thread is started
+  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit it: docs/adr/0081
   int exit_code = cli::ok;
   try {
     serve_until_signal(options, signals);

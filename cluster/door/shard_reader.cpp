@@ -348,8 +348,8 @@ class shard_calls {
     const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
     std::unique_lock lock(mutex_);
     const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || now_ms >= w.deadline_ms; });
-    held_.clear();      // nobody has them, so they go with these
-    last_for_row_ = 0;  // it may be lost
+    held_.clear();      // they were never sent, so they count as lost
+    last_for_row_ = 0;  // a lost question must not hold up later ones
     pass_on(waiting_.numbers_if(may_be_lost), to, std::move(lock));
     for (const auto& w : late) w.done(no_replica_answers());
   }

@@ -536,7 +536,7 @@ void shard_host::await_linearizable(read_handler go) {
   });
 }
 
-// A first question to another node that leads needs nothing of the replica. Its thread asks all others.
+// Any thread may send a question to another leader for the first time. The replica's thread sends repeats, and asks Raft.
 void shard_host::advance_reads() {
   const auto ask = [this](std::uint64_t question) {
     std::unique_lock lock(lead_mutex_);
