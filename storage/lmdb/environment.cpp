@@ -1,7 +1,6 @@
 #include "storage/lmdb/environment.hpp"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <sys/mman.h>
 
 #include <algorithm>
@@ -422,7 +421,6 @@ void environment::trim() noexcept try {
   const auto map = mapping_of(file_);
   // The map is file-backed and read-only: a dropped page is read again when it is touched, also by a reader at work now.
   if (!map.empty()) madvise(map.data(), std::min<std::uint64_t>(map.size(), used_bytes()), MADV_DONTNEED);
-  malloc_trim(0);
 } catch (const std::exception&) {  // no memory for a line: then there is nothing to give back either
 }
 
