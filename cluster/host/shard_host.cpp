@@ -24,8 +24,6 @@ using storage::storage_error;
 
 constexpr auto tick_every = 50ms;
 constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follower gives up its leader
-constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
-constexpr auto notices_wait_max = 5ms;
 constexpr std::uint64_t look_around_ticks = 10;
 constexpr auto report_is_old = 3s;
 constexpr std::uint64_t piece_bytes = 512U << 10U;  // hashed in 1 to 3 ms
@@ -63,7 +61,7 @@ shard_host::shard_host(host_parts parts)
   };
   r.on_applying = [this](std::uint64_t index) { readable_up_to_ = index; };
   r.on_applied = [this](std::string_view changes) {
-    holds_notices_ = is_busy_ = changes.size() >= large_entry_bytes && replica_->is_ready_to_lead();
+    pacing_.applied(changes.size(), replica_->is_ready_to_lead());
     if (!asks_for_digest(changes)) return;
     if (replica_->agreement().status().committed > replica_->applied() + 100) return;  // it catches up: nobody waits for this digest
     const auto now = replica_->state().read();
@@ -184,7 +182,7 @@ void shard_host::run() try {
     std::deque<std::function<void()>> work;
     {
       std::unique_lock lock(mutex_);
-      const auto until = held_notices_.empty() ? next_tick : std::min(next_tick, notices_due_at_);
+      const auto until = std::min(next_tick, pacing_.notices_due_at());
       changed_.wait_until(lock, until, [&] { return std::exchange(is_urgent_, false) || (stopping_ && !ends_at); });
       work.swap(work_);
       if (stopping_ && !ends_at) ends_at = steady_clock::now() + 1s;
@@ -200,8 +198,8 @@ void shard_host::run() try {
       next_tick = tick_after(steady_clock::now() + (is_idle ? tick_every : 0ms));
     }
     replica_->advance();
-    holds_notices_ = false;
-    if (steady_clock::now() >= notices_due_at_) send_notices();
+    pacing_.end_round();
+    if (steady_clock::now() >= pacing_.notices_due_at()) send_notices();
     look_at_replica();
     const auto applied = has_replica_ ? replica_->applied() : news_ ? news_->applied : 0;
     reads_.close(steady_clock::now(), since_boot_ms());
@@ -459,11 +457,8 @@ void shard_host::send_raft(const outgoing& o) {
   const auto name = names_.find(to);
   if (name == names_.end()) return post([this, to] { replica_->agreement().report_unreachable(to); });
   auto bytes = encode(envelope{own_, o.what.snapshot, o.what.payload});
-  if (holds_notices_ && o.what.payload.size() <= notice_bytes_max && o.state.empty()) {
-    if (held_notices_.empty()) notices_due_at_ = steady_clock::now() + notices_wait_max;
-    held_notices_.emplace_back(name->second, std::move(bytes));
-    return;
-  }
+  if (o.state.empty() && pacing_.may_hold(o.what.payload.size()))
+    return pacing_.hold({name->second, std::move(bytes)}, steady_clock::now());
   const process::wake_batch together;
   send_notices();
   if (o.state.empty()) {
@@ -479,10 +474,8 @@ void shard_host::send_raft(const outgoing& o) {
                     });
 }
 
-// Raft tells followers of each commit at once, and they answer. Where entries are large, the next one is about to follow: so that goes with
-// it, and spares all nodes a wake-up and a write. What is lost, a heartbeat tells again.
 void shard_host::send_notices() {
-  for (auto& [node, message] : std::exchange(held_notices_, {})) send(node, raft_channel, std::move(message));
+  for (auto& [node, message] : pacing_.take_notices()) send(node, raft_channel, std::move(message));
 }
 
 std::vector<std::string> shard_host::reachable() const {

@@ -42,6 +42,7 @@
 #include "cluster/door/shard_reader.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "cluster/host/host_messages.hpp"
+#include "cluster/host/leader_pacing.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/host/shared_state.hpp"
@@ -233,16 +234,12 @@ class shard_host final : public storage::commit_order, public door_host {
     std::chrono::steady_clock::time_point until;
     membership::answer done;
   };
-  std::optional<hand_over> hand_over_;                             // under way: no actors run here
-  std::chrono::steady_clock::time_point gives_up_at_;              // not again before
-  std::uint64_t ticks_ = 0, raft_messages_ = 0;                    // so far
-  bool is_busy_ = false;                                           // this one leads, and its last entry was large
-  bool holds_notices_ = false;                                     // and was committed just now
-  std::vector<std::pair<std::string, std::string>> held_notices_;  // of that: to whom, and what
-  std::chrono::steady_clock::time_point notices_due_at_;
+  std::optional<hand_over> hand_over_;                 // under way: no actors run here
+  std::chrono::steady_clock::time_point gives_up_at_;  // not again before
+  std::uint64_t ticks_ = 0, raft_messages_ = 0;        // so far
+  leader_pacing pacing_;
   std::optional<shard_news> news_;  // the latest; none while this node has a replica
-  std::chrono::steady_clock::time_point news_came_at_, news_told_at_;
-  std::uint64_t news_told_of_ = 0;   // how far the state had come then
+  std::chrono::steady_clock::time_point news_came_at_;
   std::uint64_t noted_cluster_ = 0;  // on the disk, as one whose replicas are elsewhere; 0: there is no such note
 
   struct told {

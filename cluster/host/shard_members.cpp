@@ -17,8 +17,7 @@ using std::chrono::steady_clock;
 namespace {
 
 constexpr auto compare_every = 2s;
-constexpr auto news_every = 20ms, busy_news_every = 80ms;  // at the most, while the state changes; while its entries are large
-constexpr auto news_are_old = 1s;                          // each announcement is answered by some, at least twice a second
+constexpr auto news_are_old = 1s;  // each announcement is answered by some, at least twice a second
 
 }  // namespace
 
@@ -216,11 +215,8 @@ shard_news shard_host::own_news() const {
 }
 
 void shard_host::tell_news() {
-  if (parts_.placement.replicas == 0 || news_told_of_ == replica_->applied() || !replica_->is_ready_to_lead()) return;
-  const auto now = steady_clock::now();
-  if (now - news_told_at_ < (is_busy_ ? busy_news_every : news_every)) return;
-  news_told_at_ = now;
-  news_told_of_ = replica_->applied();
+  if (parts_.placement.replicas == 0 || !replica_->is_ready_to_lead()) return;
+  if (!pacing_.take_turn_for_news(replica_->applied(), steady_clock::now())) return;
   const auto news = own_news();
   for (const auto& [name, row] : news.nodes)
     if (!has(news.who.voters, row.replica)) send(name, news_channel, encode(news));

@@ -1,0 +1,60 @@
+// What a busy leader tells later, so that it says more with one message.
+//
+// Problem: Raft tells followers of each commit at once, and they answer; nodes without a replica are told the news. Each message costs both
+// ends a wake-up and a write. Solution: where an entry is large, the next one is about to follow. So the notice of its commit waits to go
+// with that one, and news are told less often. A leader with small entries has time, and lets nobody wait. What is lost, a heartbeat tells
+// again.
+//
+// Pure. `now` is steady.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace crema::cluster {
+
+class leader_pacing {
+ public:
+  using time = std::chrono::steady_clock::time_point;
+  struct notice {
+    std::string node, message;
+    friend bool operator==(const notice&, const notice&) = default;
+  };
+
+  /// An entry has reached the state. What Raft sends from now until end_round() follows from its commit.
+  void applied(std::size_t entry_bytes, bool leads) { holds_ = is_busy_ = leads && entry_bytes >= large_entry_bytes; }
+  void end_round() { holds_ = false; }
+
+  /// Whether a message of Raft's is one to hold(). Any other is sent at once, behind those that are held.
+  bool may_hold(std::size_t payload_bytes) const { return holds_ && payload_bytes <= notice_bytes_max; }
+  void hold(notice n, time now) {
+    if (held_.empty()) due_at_ = now + notices_wait_max;
+    held_.push_back(std::move(n));
+  }
+  /// When the held ones go, if no other message has taken them along. None is held: never.
+  time notices_due_at() const { return held_.empty() ? time::max() : due_at_; }
+  std::vector<notice> take_notices() { return std::exchange(held_, {}); }
+
+  /// True: news of a state that has come as far as `applied` are to be told now, and count as told.
+  bool take_turn_for_news(std::uint64_t applied, time now) {
+    if (applied == news_told_of_ || now - news_told_at_ < (is_busy_ ? busy_news_every : news_every)) return false;
+    news_told_of_ = applied;
+    news_told_at_ = now;
+    return true;
+  }
+
+ private:
+  static constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
+  static constexpr std::chrono::milliseconds notices_wait_max{5}, news_every{20}, busy_news_every{80};
+
+  bool is_busy_ = false;  // this one leads, and its last entry was large
+  bool holds_ = false;    // and was committed in this round
+  std::vector<notice> held_;
+  time due_at_, news_told_at_;
+  std::uint64_t news_told_of_ = 0;
+};
+
+}  // namespace crema::cluster
