@@ -139,10 +139,13 @@ void node::start() {
   actors_ = std::make_unique<caf::actor_system>(config_);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_);
-  shared_->read = given_.read;
+  if (given_.read)
+    shared_->read = [this](collection_ref from, std::uint64_t id, auto done) { given_.read(from, id, answers_.guard(std::move(done))); };
   shared_->send_to_shard = given_.send_to_shard;
   shared_->homes = given_.homes;
-  shared_->references = std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, given_.read_references);
+  reference_data::reader read_references;
+  if (given_.read_references) read_references = [this](auto done) { given_.read_references(answers_.guard(std::move(done))); };
+  shared_->references = std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, read_references);
   shared_->dispatcher.count_stored();
   journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!given_.by_hand) journal_->start();
@@ -162,6 +165,7 @@ void node::stop() {
   given_.metrics->remove_refresh(metrics_refresh_);
   if (copier_) copier_->stop();
   backups_.end();
+  answers_.close();
   // The journal first writes what it has and releases it; then nobody can append, and the actors end.
   shared_->closing = true;
   if (!given_.by_hand) journal_->stop();  // by hand, what was not stepped did not happen

@@ -20,6 +20,7 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
 #include "actors/store_readers.hpp"
+#include "base/process/gate.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "behaviors/core/front_door.hpp"
@@ -137,6 +138,7 @@ class node final : public front_door {
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
   caf::actor root_;
+  process::gate answers_;  // of other shards: they wake aggregates, for whose end nobody waits
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished

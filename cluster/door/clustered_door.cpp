@@ -18,6 +18,10 @@ event_page clustered_door::events(const event_query& query) const {
   return parts_.queries.events(query);
 }
 
+std::uint64_t clustered_door::next_offset() const try {
+  return is_elsewhere() ? parts_.host.told_next_sequence() : parts_.queries.next_offset();
+} catch (const query_refused&) { return parts_.host.told_next_sequence(); }  // the replica has just gone, and no leader answers
+
 std::string_view clustered_door::history() const noexcept {
   const std::lock_guard lock(history_mutex_);
   if (history_.empty()) history_ = parts_.host.history();

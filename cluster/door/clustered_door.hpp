@@ -102,7 +102,7 @@ class clustered_door final : public front_door {
   }
   event_page events(const event_query& query) const override;
   std::string_view history() const noexcept override;
-  std::uint64_t next_offset() const override { return is_elsewhere() ? parts_.host.told_next_sequence() : parts_.queries.next_offset(); }
+  std::uint64_t next_offset() const override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.host.subscribe(std::move(wake)); }
   bool ready() const noexcept override;
   bool live() const noexcept override;

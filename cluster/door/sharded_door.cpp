@@ -110,6 +110,12 @@ void sharded_door::fetch_old(std::size_t shard, collection_ref from, std::uint64
   });
 }
 
+// Until `homes` has learnt, it reads the shards. Of one that is elsewhere, that would make the caller's thread wait.
+bool sharded_door::is_starting() const noexcept {
+  if (parts_.homes == nullptr || parts_.homes->has_learnt()) return false;
+  return parts_.learns_homes || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
+}
+
 bool sharded_door::queries_wait(std::optional<std::uint64_t> id) const noexcept try {
   if (is_starting()) return true;
   if (id && !is_old(*id)) return shards_[*id % count()]->queries_wait(id);

@@ -31,7 +31,7 @@ class sharded_door final : public front_door {
     std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
     /// Calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
     std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); };
-    bool learns_homes = false;  ///< it refuses requests until `homes` has learnt
+    bool learns_homes = false;  ///< it refuses requests until `homes` has learnt; else only while a shard is elsewhere
   };
   explicit sharded_door(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
@@ -82,7 +82,7 @@ class sharded_door final : public front_door {
   }
   /// Its number may say nothing, whatever it is the number of.
   bool is_old(std::uint64_t id) const;
-  bool is_starting() const noexcept { return parts_.learns_homes && !parts_.homes->has_learnt(); }
+  bool is_starting() const noexcept;
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
   rejection of_one_shard() const;
   template <class Ask>

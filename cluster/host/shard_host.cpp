@@ -58,6 +58,7 @@ shard_host::shard_host(host_parts parts)
   r.on_read = [this](const read_state& s) {
     lease_.answered(s.read);
     reads_.answer(s.read, s.index);
+    if (replica_->who().voters.size() == 1) post([] {});  // no message of another voter begins the round that lets the reads go on
   };
   r.on_applying = [this](std::uint64_t index) { readable_up_to_ = index; };
   r.on_applied = [this](std::string_view changes) {
@@ -153,8 +154,7 @@ void shard_host::stop() {
   lock.unlock();
   changed_.notify_all();
   replica_thread_.join();
-  open_.reset();
-  left_.get_future().wait();
+  gate_.close();
   if (reader_) reader_->stop();
 }
 
@@ -165,9 +165,7 @@ void shard_host::post(std::function<void()> work, bool is_urgent) {
     if (!is_urgent) return;
     is_urgent_ = true;
   }
-  process::wake_batch::wake(&changed_, [entrance = entrance_] {
-    if (const auto host = entrance.lock()) host->changed_.notify_one();
-  });
+  process::wake_batch::wake(&changed_, gate_.guard([this] { changed_.notify_one(); }));
 }
 
 // ---- the replica's thread
@@ -360,7 +358,7 @@ void shard_host::learn(const std::string& name, const node_row& row) {
 
 // On the links' thread: what needs nothing of the replica's, which may be waiting for the disk.
 bool shard_host::take_at_once(const std::string& node, std::uint32_t channel, const std::string& message) {
-  const auto entered = entrance_.lock();
+  const auto entered = gate_.enter();
   if (!entered || !has_started_) return false;
   if (channel == read_channel) return take_read_at_once(node, message);
   if (channel != desk_channel && channel != reader_channel) return false;
@@ -521,12 +519,11 @@ void shard_host::await_linearizable(read_handler go) {
     return go(std::nullopt);
   }
   reads_.gather(std::move(go));
-  process::wake_batch::wake(&reads_, [entrance = entrance_] {
-    const auto host = entrance.lock();
-    if (!host) return;
-    host->reads_.close(steady_clock::now(), since_boot_ms());
-    host->advance_reads();
-  });
+  const auto ask = [this] {
+    reads_.close(steady_clock::now(), since_boot_ms());
+    advance_reads();
+  };
+  process::wake_batch::wake(&reads_, gate_.guard(ask));
 }
 
 // Any thread may send a question to another leader for the first time. The replica's thread sends repeats, and asks Raft.

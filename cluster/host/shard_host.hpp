@@ -24,7 +24,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -34,6 +33,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/process/gate.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "cluster/door/clustered_door.hpp"
 #include "cluster/door/command_desk.hpp"
@@ -96,7 +96,7 @@ class shard_host final : public storage::commit_order, public door_host {
 
   /// This node's copy of the shard's state.
   storage::store& state() noexcept { return state_; }
-  /// False: the state here is not to be read, as the shard's replicas are on other nodes.
+  /// False: the state here is not to be read, as the shard's replicas are on other nodes, or this one is being copied anew.
   bool has_replica() const noexcept { return has_replica_; }
   /// False: it is lost.
   bool send(const std::string& node, host_channel channel, std::string message) { return links_->send(node, channel, std::move(message)); }
@@ -185,6 +185,7 @@ class shard_host final : public storage::commit_order, public door_host {
   void tell_news_to(const std::string& node);
   void on_news(shard_news news);
   void look_at_replica();
+  void lose_replica();
   void note_no_replica();
   std::uint64_t cluster_id() const noexcept { return replica_->cluster() != 0 ? replica_->cluster() : noted_cluster_; }
   bool has_fresh_news() const;
@@ -210,10 +211,7 @@ class shard_host final : public storage::commit_order, public door_host {
   std::deque<std::function<void()>> work_;
   bool is_urgent_ = false, stopping_ = false;
 
-  // Held by other threads while they work here. stop() lets go of it, and waits for them.
-  std::promise<void> left_;
-  std::shared_ptr<shard_host> open_{this, [](shard_host* host) { host->left_.set_value(); }};
-  const std::weak_ptr<shard_host> entrance_ = open_;
+  process::gate gate_;  // for other threads that work here
   std::atomic<bool> has_started_{false};
 
   shared_reads reads_;
@@ -240,6 +238,7 @@ class shard_host final : public storage::commit_order, public door_host {
   leader_pacing pacing_;
   std::optional<shard_news> news_;  // the latest; none while this node has a replica
   std::chrono::steady_clock::time_point news_came_at_;
+  std::uint64_t applied_before_renewal_ = 0;
   std::uint64_t noted_cluster_ = 0;  // on the disk, as one whose replicas are elsewhere; 0: there is no such note
 
   struct told {

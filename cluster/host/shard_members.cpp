@@ -182,6 +182,8 @@ void shard_host::renew(const renewal& r) {
     telemetry::log(telemetry::level::error, "the data here are not those of the other nodes; they are kept aside, and copied anew",
                    {{"kept", kept.string()}});
   if (moved || news_ || parts_.placement.replicas != 0) note_no_replica();
+  applied_before_renewal_ = std::max(applied_before_renewal_, replica_->applied());
+  lose_replica();
   reads_.forget_state();
   auto alone = state_.replacing();
   replica_.reset();
@@ -244,7 +246,8 @@ void shard_host::on_news(shard_news news) {
   if (has_other_nodes) look_at_nodes();
 }
 
-// A read that has waited for news may go on in the replica here. So that counts only once it has come as far as any news.
+// A read that has waited for news, or for the replica before this one, may go on in the replica here. So that counts only once it has come
+// as far as those.
 void shard_host::look_at_replica() {
   if (noted_cluster_ != 0 && replica_->cluster() != 0) {
     storage::remove_file(parts_.replica.directory / storage::no_replica_file_name);
@@ -252,17 +255,25 @@ void shard_host::look_at_replica() {
   }
   const bool votes = has(replica_->who().voters, own_.replica);
   if (news_ && votes && replica_->applied() >= news_->applied) news_.reset();
-  const bool is_there = !news_ && (votes || (parts_.placement.replicas == 0 && noted_cluster_ == 0));
-  if (has_replica_ && !is_there)
+  const bool has_caught_up = replica_->applied() >= applied_before_renewal_;
+  if (news_ || !(votes || (parts_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up))) return lose_replica();
+  has_replica_ = true;
+}
+
+// From now on, a read that was let go asks the leader.
+void shard_host::lose_replica() {
+  if (!has_replica_) return;
+  try {
     told_next_sequence_ = std::max(told_next_sequence_.load(), storage::next_sequence(*replica_->state().read()));
-  has_replica_ = is_there;
+  } catch (const storage::storage_error&) {}  // it is damaged, and that is why it goes
+  has_replica_ = false;
 }
 
 // Without this note, nodes that start with nothing of the shard could take it for one that has never begun, and begin it again.
 void shard_host::note_no_replica() {
   noted_cluster_ = cluster_id() != 0 || !news_ ? cluster_id() : news_->cluster;
   storage::replace_file(parts_.replica.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");
-  has_replica_ = false;
+  lose_replica();
 }
 
 bool shard_host::has_fresh_news() const {

@@ -397,6 +397,25 @@ TEST_CASE("a node whose data differ from those of the others gets theirs") {
   CHECK(std::filesystem::exists(t.directory_of(odd) / "differing" / storage::data_file_name));
 }
 
+// A read that was let go just before looks at the state without waiting again.
+TEST_CASE("a node that is copied anew does not offer its empty state to readers") {
+  three_nodes t;
+  t.put("a", "right");
+  const auto odd = t.follower();
+  REQUIRE(eventually([&] { return t.get(odd, "a") == "right"; }));
+  t.stop(odd);
+  t.put_at_rest(odd, "a", "wrong");
+  t.start(odd);
+  std::set<std::string> offered;
+  CHECK(eventually([&] {
+    if (!t.at(odd).has_replica()) return false;
+    const auto now = t.at(odd).state().read();  // as shard_reader does
+    if (t.at(odd).has_replica()) offered.emplace(now->get(table::state, "a").value_or("nothing"));
+    return offered.contains("right");
+  }));
+  CHECK_FALSE(offered.contains("nothing"));
+}
+
 TEST_CASE("a node that cannot read some of its data goes on, and gets those of the others") {
   three_nodes t;
   t.put("a", "right");

@@ -122,6 +122,17 @@ TEST_CASE("sharded door: a command goes to its number's shard, and one key of wh
   CHECK(t.shards[1].asked.size() == 2);
 }
 
+TEST_CASE("sharded door: while it does not know where old numbers live, it reads no shard that is elsewhere to find out") {
+  three t;
+  const storage::homes homes([](shard_id) -> const storage::store& { throw std::logic_error("a shard was read"); }, 3, 1);
+  sharded_door whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &homes}};
+  t.shards[1].is_elsewhere = true;
+  std::optional<rejection> refused;
+  whole.await_linearizable_of(3, [&](const std::optional<rejection>& why) { refused = why; });
+  CHECK(refused.has_value());
+  CHECK_FALSE(whole.ready());
+}
+
 TEST_CASE("sharded door: what only the leaders know is at the shards' own doors") {
   const three t;
   CHECK_THROWS_AS(t.whole.inspect("books"), query_refused);
