@@ -503,19 +503,15 @@ class shared_links::port final : public link_port {
     if (shard_ == 0) links().set_cluster(id);
   }
   void set_peer(const std::string& node, const std::string& address) override {
-    {
-      const std::lock_guard lock(all_->mutex_);
-      all_->peers_[node].insert(shard_);
-    }
+    const std::lock_guard lock(all_->mutex_);  // until the link is set: else another shard may still remove it
+    all_->peers_[node].insert(shard_);
     links().set_peer(node, address);
   }
   void remove_peer(const std::string& node) override {
-    {
-      const std::lock_guard lock(all_->mutex_);
-      const auto at = all_->peers_.find(node);
-      if (at == all_->peers_.end() || at->second.erase(shard_) == 0 || !at->second.empty()) return;
-      all_->peers_.erase(at);
-    }
+    const std::lock_guard lock(all_->mutex_);
+    const auto at = all_->peers_.find(node);
+    if (at == all_->peers_.end() || at->second.erase(shard_) == 0 || !at->second.empty()) return;
+    all_->peers_.erase(at);
     links().remove_peer(node);
   }
   void strike(const std::string& node, const link_fault& fault) override { links().strike(node, fault); }
