@@ -549,6 +549,8 @@ class postgresql_copy final : public view_copy {
   }
 
   void find_or_make_schema(const std::string& history) {
+    // One shard after the other: of two that say IF NOT EXISTS at the same time, one fails.
+    server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is made"});
     server_.query("CREATE SCHEMA IF NOT EXISTS " + sql_name(system_.name));
     server_.query(
         "CREATE TABLE IF NOT EXISTS " + copies_ +

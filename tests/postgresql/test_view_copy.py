@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from cluster import Cluster
+from cluster import Cluster, leader_of_three_shards
 from crema import all_events, all_rows, is_privileged, place, run, set_status, total, wait_until
 from samples import SETTINGS, SYSTEMS, Sample
 
@@ -238,6 +238,19 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
         wait_until(lambda: {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")} == {e["offset"] for e in all_events(third)}, 30, "the events")
     finally:
         cluster.end()
+
+
+def test_shards_that_begin_their_copies_at_the_same_time_do_not_fail(tmp_path, database):
+    blocker = database.session()
+    blocker.stdin.write("BEGIN; CREATE SCHEMA cafeteria; SELECT 'begun';\n")
+    blocker.stdin.flush()
+    assert blocker.stdout.readline() == "begun\n"
+    with leader_of_three_shards(tmp_path, {"postgresql.url": database.url}):
+        wait_until(lambda: len(database.ask("SELECT pid FROM pg_locks WHERE NOT granted")) == 3, what="all three wait")
+        blocker.stdin.close()
+        blocker.wait()
+        wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "all have caught up")
+    assert "ERROR" not in (database.directory / "server.log").read_text()
 
 
 @pytest.mark.skipif(not is_privileged(), reason="Only root may stand in for the name server.")

@@ -1,5 +1,7 @@
 """Several nodes that serve one system: started, asked, killed one by one, or behind one address as customers see them."""
 
+import contextlib
+import itertools
 import os
 import pathlib
 import subprocess
@@ -7,7 +9,7 @@ import threading
 
 import requests
 
-from crema import REPOSITORY, Node, free_port, run, wait_until
+from crema import REPOSITORY, Node, free_port, place, run, wait_until
 
 NAMES = ["n1", "n2", "n3"]
 
@@ -37,7 +39,7 @@ class Cluster:
         links = {name: f"{hosts[name]}:{free_port()}" for name in names}
         self.system, self.nodes = system, {}
         for name in names:
-            own = self.settings_of(name, links[name], [at for other, at in links.items() if other != name])
+            own = self.settings_of(name, links[name], [at for other, at in links.items() if other != name] or [links[name]])
             if network:
                 own["security.insecure"] = "true"  # nobody else is there
             (self.directory / name).mkdir(parents=True, exist_ok=True)
@@ -114,6 +116,27 @@ class Cluster:
     def end(self):
         for node in self.nodes.values():
             node.kill9()
+
+
+@contextlib.contextmanager
+def leader_of_three_shards(directory, settings):
+    """A cluster of one. No lead moves there, so injected faults stay."""
+    cluster = Cluster(directory, settings={**settings, "cluster.shards": 3}, names=["n1"])
+    try:
+        node = cluster.start().nodes["n1"]
+        wait_until(node.is_ready_or_dead, 30, "readiness")
+        yield node
+    finally:
+        cluster.end()
+
+
+def an_order_in_each_shard(node):
+    """Of three. Their numbers, by shard; on the way there may be more."""
+    orders, customers = {}, itertools.count()
+    while len(orders) < 3:
+        number = place(node, f"010{next(customers):08}")
+        orders[number % 3] = number
+    return orders
 
 
 class BalancedCluster(Node):
