@@ -386,7 +386,7 @@ def test_a_node_comes_with_the_load_and_goes_with_it(cluster, tmp_path):
 def test_the_replicas_on_a_node_share_the_size_of_a_segment(tmp_path, settings, mib):
     cluster = Cluster(tmp_path, settings={"data.logSegmentBytes": 24 << 20, **settings})
     try:
-        cluster.start()
+        cluster.start().nodes["n1"].stop()  # it may still be deleting a replica that has moved
         assert {segment.stat().st_size for segment in cluster.nodes["n1"].data.glob("*/log/*.log")} == {mib << 20}
     finally:
         cluster.end()
