@@ -51,15 +51,16 @@ int change_node(const remote& node, const std::string& name, const cluster_chang
                      name + what.done);
 }
 
-int resolve_dead_letter(const remote& node, std::uint64_t id, bool replay) {
+int resolve_dead_letter(const remote& node, std::uint64_t id, std::optional<std::uint32_t> shard, bool replay) {
   const auto target = "/actuator/deadletters/" + std::to_string(id), letter = "Dead letter " + std::to_string(id);
-  if (replay) return node.change(node.request("POST", target + "/replay", "{}"), letter + " was sent again.");
-  return node.change(node.request("DELETE", target), letter + " is dropped.");
+  if (replay) return node.change(node.request("POST", of_shard(target + "/replay", shard), "{}"), letter + " was sent again.");
+  return node.change(node.request("DELETE", of_shard(target, shard)), letter + " is dropped.");
 }
 
-int clear_faults(const remote& node, std::optional<std::uint64_t> id) {
-  if (!id) return node.change(node.request("DELETE", "/actuator/faults"), "No faults are left.");
-  return node.change(node.request("DELETE", "/actuator/faults/" + std::to_string(*id)), "Fault " + std::to_string(*id) + " is removed.");
+int clear_faults(const remote& node, std::optional<std::uint64_t> id, std::optional<std::uint32_t> shard) {
+  const auto remove = [&](const std::string& one) { return node.request("DELETE", of_shard("/actuator/faults" + one, shard)); };
+  if (!id) return node.change(remove(""), shard ? "No faults are left in that shard." : "No faults are left.");
+  return node.change(remove("/" + std::to_string(*id)), "Fault " + std::to_string(*id) + " is removed.");
 }
 
 // `directory` is on the node's machine; a relative one is taken from here.
@@ -89,6 +90,7 @@ struct arguments {
   bool rebuild_views = false, dry_run = false, repair = false, yes = false, incremental = false;
   std::string directory, restore_to;
   std::uint32_t shards = 0;
+  std::optional<std::uint32_t> shard;
   std::uint64_t dead_letter = 0;
   fault_options fault;
   std::optional<std::uint64_t> fault_id;
@@ -468,20 +470,21 @@ class command_line {
     auto& group = add_group("deadletters", "List, replay and drop the messages that nobody could handle");
     add_remote(group, "list", "Them and why", [this] {
       return node().list("/actuator/deadletters", "deadLetters",
-                         {"id", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
+                         {"id", "shard", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
                          "There are no dead letters.");
     });
     for (const bool replay : {true, false}) {
       auto& c = add_remote(group, replay ? "replay" : "drop", replay ? "Send one again" : "Give one up for good",
-                           [this, replay] { return resolve_dead_letter(node(), args_.dead_letter, replay); });
+                           [this, replay] { return resolve_dead_letter(node(), args_.dead_letter, args_.shard, replay); });
       c.add_option("ID", args_.dead_letter, "Its number in the list")->required();
+      c.add_option("--shard", args_.shard, "Its shard in the list, where there are several");
     }
-    group.footer("Examples:\n  crema deadletters list\n  crema deadletters replay 3");
+    group.footer("Examples:\n  crema deadletters list\n  crema deadletters replay 3\n  crema deadletters replay 3 --shard 1");
   }
 
   void add_faults() {
     auto& group = add_group("fault", "Break a running node on purpose, look at what struck, and heal it");
-    auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault); });
+    auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault, args_.shard); });
     auto& f = args_.fault;
     a.add_option("TARGET", f.target, "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', journal, node")
         ->required();
@@ -494,19 +497,21 @@ class command_line {
     a.add_option("--by", f.by, "jump: how far the wall clock is off: 1h, --by=-90s");
     a.add_option("--seed", f.seed, "The same seed strikes in the same places");
     a.add_option("--note", f.note, "For people who look at the list");
+    a.add_option("--shard", args_.shard, "Which shard it strikes, where there are several: 0 is the first");
     a.footer(
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
         "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
         "  crema fault add drink/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
         "  crema fault add node --kind kill");
     add_remote(group, "list", "Them, and how often each struck", [this] {
-      return node().list(
-          "/actuator/faults", "faults",
-          {"id", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed", "note"},
-          "There are no faults.");
+      return node().list("/actuator/faults", "faults",
+                         {"id", "shard", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs",
+                          "byMs", "seed", "note"},
+                         "There are no faults.");
     });
-    auto& c = add_remote(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), args_.fault_id); });
+    auto& c = add_remote(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), args_.fault_id, args_.shard); });
     c.add_option("ID", args_.fault_id, "Its number in the list; left out: all");
+    c.add_option("--shard", args_.shard, "Its shard in the list, where there are several");
     group.footer(
         "The node must run with faults.enabled and http.managementToken; give the token with --token or CREMA_TOKEN.\n"
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");

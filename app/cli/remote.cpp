@@ -166,7 +166,9 @@ void remote::fail(const outbound::answer& a) const {
   const auto problem = json_or_discarded(a.body);
   auto why = text_at(problem, "detail", long_text);
   if (why.empty()) why = text_at(problem, "title", long_text);
-  const auto* hint = a.status == 401 ? "\nGive an operator's token, or the node's http.managementToken, with --token or CREMA_TOKEN." : "";
+  std::string hint;
+  if (a.status == 401) hint = "\nGive an operator's token, or the node's http.managementToken, with --token or CREMA_TOKEN.";
+  if (text_at(problem, "field", long_text) == "shard") hint = "\nGive it with --shard.";
   throw command_failed(url_ + " answered " + std::to_string(a.status) + (why.empty() ? "" : ": " + why) + hint);
 }
 
@@ -200,6 +202,10 @@ int remote::change(outbound::request r, const std::string& done) const {
 
 std::string encoded(std::string_view s) { return percent_encoded(s, is_unreserved); }
 
+std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard) {
+  return shard ? target + "?shard=" + std::to_string(*shard) : target;
+}
+
 int print_events(const remote& node, const event_options& o) {
   event_printer printer(node);
   auto r = node.request("GET", events_target(o), {}, std::chrono::seconds(0));
@@ -215,13 +221,13 @@ int print_events(const remote& node, const event_options& o) {
   return 0;
 }
 
-int add_fault(const remote& node, const fault_options& o) {
-  const auto a = node.send(node.request("POST", "/actuator/faults", dump_json(fault_fields(o))));
+int add_fault(const remote& node, const fault_options& o, std::optional<std::uint32_t> shard) {
+  const auto a = node.send(node.request("POST", of_shard("/actuator/faults", shard), dump_json(fault_fields(o))));
   if (a.status >= 300) node.fail(a);
   const auto added = json_or_discarded(a.body);
   const auto id = added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
-  const auto done =
-      "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: crema fault clear " + id;
+  const auto clear = "crema fault clear " + id + (shard ? " --shard " + std::to_string(*shard) : "");
+  const auto done = "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
   node.out << (node.prints_json ? a.body : done) << '\n';
   return 0;
 }

@@ -67,6 +67,8 @@ class remote {
 
 /// A part of a path or a query, percent-encoded.
 std::string encoded(std::string_view s);
+/// `target`, asked of one shard only. None: as it is.
+std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard);
 
 // ---- remote.cpp
 struct event_options {
@@ -87,7 +89,7 @@ struct fault_options {
   std::string note;
 };
 /// Throws usage_error for a time that cannot be read. The node checks what fits together.
-int add_fault(const remote& node, const fault_options& o);
+int add_fault(const remote& node, const fault_options& o, std::optional<std::uint32_t> shard);
 
 // ---- reports.cpp
 /// 0: it is ready; `live`: only whether it is alive.

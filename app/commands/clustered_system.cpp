@@ -154,7 +154,10 @@ class clustered_shard final : public deployment {
     given.confirm_lead = [this] { host_.confirm_lead(); };
     std::shared_ptr<storage::store> state = storage::make_filtered_store({std::shared_ptr<void>(), &on}, parts_.store.filter_bytes,
                                                                          storage::learning::beside, parts_.store.filter_learnt);
-    if (parts_.disk_faults) state = storage::make_faulty_store(std::move(state), parts_.disk_faults);
+    if (const auto plan = parts_.make_disk_faults()) {
+      state = storage::make_faulty_store(std::move(state), plan);
+      given.advise_store = [plan](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+    }
     given.store = state.get();
     const auto leading = std::make_shared<leading_node>(std::move(state), std::move(given), runtime);
     leading->node.start();

@@ -23,9 +23,9 @@ struct member_parts {
   std::filesystem::path directory;
   storage::node_store_options store;
   actors::runtime_settings runtime;
-  actors::node_dependencies node;                                    ///< without its store
-  std::shared_ptr<storage::fault_plan> disk_faults;                  ///< of commits; null: none are injected
-  std::function<std::shared_ptr<view_copy>(shard_place)> make_copy;  ///< of each shard's views
+  actors::node_dependencies node;                                          ///< without its store
+  std::function<std::shared_ptr<storage::fault_plan>()> make_disk_faults;  ///< of one shard's commits; null: none are injected
+  std::function<std::shared_ptr<view_copy>(shard_place)> make_copy;        ///< of each shard's views
 };
 
 /// Opens the replicas, or makes them. Throws storage::storage_error, std::runtime_error, and std::invalid_argument, say for a system that

@@ -171,7 +171,8 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
   if (s.store) return std::make_unique<single_node>(node, runtime);
   const auto store = store_options_of(settings, s.system.name, must_exist);
-  return make_cluster_member({settings.cluster, directory, store, runtime, node, s.disk_faults, make_copy});
+  return make_cluster_member(
+      {settings.cluster, directory, store, runtime, node, [&settings] { return disk_faults_of(settings); }, make_copy});
 }
 
 // What is in doubt is checked before it is served.
@@ -193,7 +194,7 @@ served_system::served_system(const config::values& v, const std::string& name, c
     : system(system_of(v, name, scope)),
       prefix(scope.empty() ? "" : "/" + scope),
       settings(config::settings_of(v, system, scope.empty() ? "" : scope + ".")),
-      disk_faults(disk_faults_of(settings)),
+      disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
       store(settings.cluster.node.empty() ? open_store(settings, name, scope, must_exist, disk_faults) : nullptr),
       metrics(shared.metrics, scope.empty() ? telemetry::labels{} : telemetry::labels{{"system", scope}}),
       traces(trace_settings_of(settings)),

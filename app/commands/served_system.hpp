@@ -53,7 +53,7 @@ struct served_system {
   const system_declaration system;
   const std::string prefix;
   const config::node_settings settings;
-  const std::shared_ptr<storage::fault_plan> disk_faults;  ///< absent where faults are not enabled
+  const std::shared_ptr<storage::fault_plan> disk_faults;  ///< of `store`; absent where faults are not enabled
   const std::unique_ptr<storage::store> store;             ///< absent in a cluster: there the replica has it
   telemetry::metrics metrics;
   telemetry::trace_ring traces;

@@ -10,6 +10,7 @@
 #include "base/telemetry/log.hpp"
 #include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/merged_reports.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {
@@ -34,46 +35,30 @@ method method_named(std::string_view name) {
   return method::other;
 }
 
-// Of the same thing in two shards. What is counted is added up; of states, the one that is out of order counts.
-void merge(json& into, const json& other, std::string_view name = {}) {
-  constexpr std::array in_order{"running", "closed", "balanced", "UP"};
-  const auto is_named = [](const json& j) { return j.is_object() && j.contains("name"); };
-  if (into.is_object() && other.is_object() && name != "limits") {
-    for (const auto& [key, v] : other.items())
-      if (into.contains(key))
-        merge(into[key], v, key);
-      else
-        into[key] = v;
-  } else if (into.is_array() && other.is_array()) {
-    for (const auto& v : other) {
-      const auto same =
-          std::find_if(into.begin(), into.end(), [&](const json& own) { return is_named(v) && is_named(own) && own["name"] == v["name"]; });
-      if (same == into.end())
-        into.push_back(v);
-      else
-        merge(*same, v);
-    }
-  } else if (into.is_number() && other.is_number()) {
-    into = into.is_number_float() ? json(into.get<double>() + other.get<double>())
-                                  : json(into.get<std::int64_t>() + other.get<std::int64_t>());
-  } else if (into.is_null() || std::find(in_order.begin(), in_order.end(), into) != in_order.end()) {
-    into = other;
-  }
+// A fault or a dead letter: its number alone does not tell which one it is.
+void name_shard(json& document, std::size_t shard) {
+  if (!document.is_array()) return;
+  for (auto& item : document)
+    if (item.contains("id")) item["shard"] = shard;
 }
 
-response add_up(std::vector<std::optional<result<node_answer>>> answers, const request& now) {
+// `answers`: by shard.
+response add_up(const std::vector<std::optional<result<node_answer>>>& answers, const request& now) {
   // What some shards have removed at an earlier try, others may still have.
   const auto is_gone = [&](const auto& a) { return now.verb == method::remove && *a && (*a)->status == 404; };
-  if (!std::all_of(answers.begin(), answers.end(), is_gone)) std::erase_if(answers, is_gone);
+  const bool is_gone_everywhere = std::all_of(answers.begin(), answers.end(), is_gone);
   json all;
   for (const auto& a : answers) {
     if (!*a) return render(a->why(), now);
-    if ((*a)->status >= 300) return as_it_came(**a);
+    if ((*a)->status >= 300 && (is_gone_everywhere || !is_gone(a))) return as_it_came(**a);
   }
-  for (const auto& a : answers) {
+  for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+    const auto& a = answers[shard];
+    if (is_gone(a)) continue;
     if ((*a)->status == 204) return as_it_came(**a);
-    const auto document = json_or_discarded((*a)->body);
-    all.is_null() ? void(all = document) : merge(all, document);
+    auto document = json_or_discarded((*a)->body);
+    name_shard(document, shard);
+    all.is_null() ? void(all = document) : merge_reports(all, document);
   }
   return json_document(all);
 }
@@ -131,14 +116,15 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
   const auto& r = c->r;
   const auto* const asked = c->target.parameter("shard");
   if (!s.shards.empty() && asked == nullptr) {
-    const bool has_own_number = path.path.find("{id}") != std::string_view::npos || has(path.traits, path_trait::is_fault);
-    const bool changes_one = !is_reading(r.verb) && has_own_number;
-    if (!changes_one) return ask_each_shard(s.door, r, base_url(r, {}));
+    const bool adds_fault = r.verb == method::post && has(path.traits, path_trait::is_fault);
+    const bool is_of_one = path.path.find("{id}") != std::string_view::npos || adds_fault;
+    if (!is_of_one) return ask_each_shard(s.door, r, base_url(r, {}));
   }
   const auto shard = asked == nullptr ? std::nullopt : parse_number(*asked);
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(
-        bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) + " is expected, as each shard has numbers of its own here."),
+        bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
+                                   " is expected, as each shard has faults and dead letters of its own. Their lists tell the shard."),
         r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
   return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);

@@ -207,17 +207,21 @@ action start_backup(const site& s, const call_ptr& c) {
                  json_document({{"directory", wanted.directory}, {"incremental", wanted.incremental}}));
 }
 
-response add_fault(const site& s, const request& r) {
+response add_fault(const site& s, const call_ptr& c) {
+  const auto& r = c->r;
   auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
   const auto added = s.door.add_fault(std::get<json>(parsed));
   if (!added) return render(added.why(), r);
   auto answer = json_response(201, dump_json(*added));
-  return std::move(answer.header("Location", s.base(r) + "/actuator/faults/" + dump_json(added->at("id"))));
+  auto location = s.base(r) + "/actuator/faults/" + dump_json(added->at("id"));
+  if (const auto* const asked = c->target.parameter("shard"))
+    if (const auto shard = parse_number(*asked)) location += "?shard=" + std::to_string(*shard);
+  return std::move(answer.header("Location", location));
 }
 
 action answer_faults(const site& s, const call_ptr& c) {
-  if (c->r.verb == method::post) return add_fault(s, c->r);
+  if (c->r.verb == method::post) return add_fault(s, c);
   if (c->r.verb == method::remove) return json_document(json{{"removed", s.door.remove_faults({})}});
   return json_document(s.door.inspect("faults"));
 }

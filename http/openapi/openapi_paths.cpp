@@ -434,6 +434,8 @@ void add_parameters(json& paths, const system_declaration& system) {
   std::vector<std::string> slugs;
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
   const auto context = query("context", context_names(system), "Only those of this context.");
+  const auto shard = query("shard", {{"type", "integer"}, {"minimum", 0}},
+                           "Of which shard, where there are several. Needed with a number, and to inject a fault; the lists tell it.");
   const std::pair<const char*, json> parameters[] = {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The end of a problem's `type`.")},
       {"/actuator/history", query("last", with(positive, "default", telemetry::history::points_max), "Only so many of the latest values.")},
@@ -444,10 +446,12 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
       {"/actuator/deadletters/{id}", parameter("path", "id", true, positive, "Which one.")},
-      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "Which one.")}};
+      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "Which one.")},
+      {"/actuator/deadletters", shard},
+      {"/actuator/faults", shard}};
   for (auto& [path, item] : paths.items())
     for (const auto& [beginning, one] : parameters)
-      if (path.starts_with(beginning)) item["parameters"] = json::array({one});
+      if (path.starts_with(beginning)) item["parameters"].push_back(one);
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ void add_waiting_schemas(json& all) {
                               {"kind", one_of({"message", "request", "ask"})},
                               {"fields", any_object},
                               {"state", one_of({"replayable", "given up"})}},
-                             {{"reason", text}});
+                             {{"reason", text}, {"shard", number}});
   all["replayed"] = object({{"id", number}, {"replayed", yes_or_no}});
 }
 
@@ -119,9 +119,10 @@ void add_cluster_schemas(json& all) {
 
 void add_fault_schemas(json& all) {
   const members what{{"target", "kind"}, text};
-  const std::vector<members> how = {
+  std::vector<members> how = {
       {"note", text}, {"rate", decimal}, {{"count", "durationMs", "delayMinMs", "delayMaxMs", "byMs", "seed"}, number}};
   all["wantedFault"] = such_as(object({what}, how), {{"target", "nobody"}, {"kind", "slow"}, {"count", 1}});
+  how.push_back({"shard", number});
   all["fault"] = object({what, {{"id", "fired"}, number}, {"state", one_of({"on", "over"})}}, how);
   all["removed"] = object({{"removed", number}});
 }

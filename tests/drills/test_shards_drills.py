@@ -1,14 +1,16 @@
 """Data in several shards: one system for whoever asks, whichever number of shards it had before."""
 
+import json
 import shutil
 
 import pytest
 
-from cluster import NAMES, Cluster, back_up
-from crema import all_events, all_rows, books_balance, id_of, order_body, place, run, set_status, total, wait_until
+from cluster import NAMES, Cluster, an_order_in_each_shard, back_up, leader_of_three_shards
+from crema import all_events, all_rows, books_balance, drink_of, id_of, order_body, place, run, set_status, total, wait_until
 
 PHONES = [f"010{n:08}" for n in range(6)]
 SHARDS = {"cluster.shards": 3}
+FAULTS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.poisonAttempts": 2}
 
 
 def restore(backup, directory, *options):
@@ -99,3 +101,52 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         assert told and all(step["state"] == "recorded" and step["events"] == ["Notified"] for step in told), trace
     finally:
         cluster.end()
+
+
+def operate(node, *words, fails=False):
+    done = run(*words, "--url", node.base, "--token", "drill")
+    assert (done.returncode != 0) == fails, done.stdout + done.stderr
+    return done.stderr if fails else done.stdout
+
+
+def listed(node, group):
+    return json.loads(operate(node, group, "list", "--json"))
+
+
+def test_a_fault_of_the_journal_strikes_the_shard_that_it_is_for(tmp_path):
+    with leader_of_three_shards(tmp_path, FAULTS) as node:
+        slow = ("fault", "add", "journal", "--kind", "slow", "--delay", "1")
+        assert "0 to 2 is expected" in (refusal := operate(node, *slow, fails=True)) and "--shard" in refusal
+        for shard in range(3):
+            assert f"crema fault clear 1 --shard {shard}" in operate(node, *slow, "--shard", shard)
+        an_order_in_each_shard(node)
+        assert [(fault["shard"], fault["fired"] > 0) for fault in listed(node, "fault")] == [(0, True), (1, True), (2, True)]
+
+        operate(node, "fault", "clear", 1, "--shard", 1)
+        assert [fault["shard"] for fault in listed(node, "fault")] == [0, 2]
+        operate(node, "fault", "clear")
+        assert listed(node, "fault") == []
+
+
+def test_a_fault_is_found_where_its_answer_says(tmp_path):
+    with leader_of_three_shards(tmp_path, FAULTS) as node:
+        added = node.post("/actuator/faults?shard=2", json={"target": "drink", "kind": "throw"}, headers=node.as_manager)
+        assert node.get(added.headers["Location"].removeprefix(node.base), headers=node.as_manager).json() == added.json()
+        assert node.get("/actuator/faults/1", headers=node.as_manager).json()["field"] == "shard"
+
+
+def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
+    with leader_of_three_shards(tmp_path, FAULTS) as node:
+        for shard in range(3):
+            operate(node, "fault", "add", "drink", "--kind", "throw", "--shard", shard)
+        orders = an_order_in_each_shard(node)
+        wait_until(lambda: len(listed(node, "deadletters")) == total(node, "orders"), 30, "the dead letters")
+        operate(node, "fault", "clear")
+
+        letters = listed(node, "deadletters")
+        assert "--shard" in operate(node, "deadletters", "replay", letters[0]["id"], fails=True)
+        for letter in letters:
+            operate(node, "deadletters", "replay" if letter["shard"] == 1 else "drop", letter["id"], "--shard", letter["shard"])
+        assert drink_of(node, orders[1])
+        assert listed(node, "deadletters") == []
+        assert {number % 3 for number, _ in all_rows(node, "drinks")} == {1}

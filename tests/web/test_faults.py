@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
+from cluster import leader_of_three_shards
 from crema import wait_until
 from test_stuck import open_as_manager
 
@@ -44,6 +45,30 @@ def test_a_fault_is_injected_and_healed(make_node, visit):
     page.get_by_role("button", name="Heal all").click()
     expect(page.get_by_text("None. The node is as it should be.")).to_be_visible()
     assert faults(node) == []
+
+
+def test_a_fault_is_injected_in_one_of_several_shards_and_healed_there(tmp_path, visit):
+    with leader_of_three_shards(tmp_path, SETTINGS) as node:
+        page = open_as_manager(visit, node, "console/faults")
+        for shard in ("1", "2"):
+            page.get_by_label("Shard", exact=True).select_option(shard)
+            page.get_by_role("button", name="Start this fault").click()
+            expect(page.get_by_role("cell", name=f"in shard {shard}")).to_be_visible()
+        page.get_by_role("row", name="in shard 2").get_by_role("button", name="Heal").click()
+        wait_until(lambda: [(fault["id"], fault["shard"]) for fault in faults(node)] == [(1, 1)], what="only the other one is left")
+        page.get_by_role("button", name="Heal all").click()
+        expect(page.get_by_text("None. The node is as it should be.")).to_be_visible()
+
+
+@pytest.mark.drill
+@pytest.mark.parametrize("title", ["payment is too slow", "payment is down", "drink is down", "The node is a zombie", "Crashes under load"])
+def test_a_drill_is_as_expected_in_several_shards(tmp_path, visit, title):
+    with leader_of_three_shards(tmp_path, QUICK) as node:
+        card = drill(open_as_manager(visit, node, "console/faults"), title)
+        card.get_by_role("button", name="Start").click()
+        expect(card.get_by_text("Everything is as it was")).to_be_visible(timeout=90_000)
+        expect(card.get_by_text("All as expected")).to_be_visible()
+        assert is_whole(node)
 
 
 @pytest.mark.drill
@@ -99,7 +124,7 @@ def test_a_restart_under_load(make_node, visit):
 def test_whoever_leaves_a_drill_leaves_nothing_broken(make_node, visit, leave):
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults")
-    with page.expect_response("**/actuator/faults"):  # from then on the page knows what to put back
+    with page.expect_response(lambda answer: answer.request.method == "POST" and answer.url.endswith("/actuator/faults")):  # from then on the page knows what to put back
         drill(page, "The node is a zombie").get_by_role("button", name="Start").click()
     wait_until(lambda: faults(node), what="the fault")
     if leave == "by a link":

@@ -4,7 +4,8 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import drink_of, place, wait_until
+from cluster import an_order_in_each_shard, leader_of_three_shards
+from crema import drink_of, place, total, wait_until
 
 TOKEN = "drill"
 SETTINGS = {"faults.enabled": "true", "http.managementToken": TOKEN, "runtime.poisonAttempts": 2}
@@ -57,6 +58,21 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
     assert dead_letters(node) == []
     assert len([order_id for order_id in orders if node.get(f"/drinks/{order_id}").status_code == 200]) == 2
+
+
+def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
+    with leader_of_three_shards(tmp_path, SETTINGS) as node:
+        for shard in range(3):
+            assert node.post(f"/actuator/faults?shard={shard}", json={"target": "drink", "kind": "throw"}, headers=node.as_manager).status_code == 201
+        an_order_in_each_shard(node)
+        count = total(node, "orders")
+        wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
+        assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
+        page = open_as_manager(visit, node, "console/stuck")
+        page.get_by_label("Choose all").check()
+        page.get_by_role("button", name=f"Send again ({count})").click()
+        expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+        wait_until(lambda: total(node, "drinks") == count, what="all drinks")
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

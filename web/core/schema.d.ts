@@ -294,6 +294,8 @@ export type components = {
             kind: "message" | "request" | "ask";
             message: string;
             reason?: string;
+            /** Format: int64 */
+            shard?: number;
             /** @enum {string} */
             state: "replayable" | "given up";
             traceId: string;
@@ -329,6 +331,8 @@ export type components = {
             rate?: number;
             /** Format: int64 */
             seed?: number;
+            /** Format: int64 */
+            shard?: number;
             /** @enum {string} */
             state: "on" | "over";
             target: string;

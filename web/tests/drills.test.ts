@@ -7,6 +7,7 @@ const parts = {
   contexts: ["order", "payment"],
   actors: ["payment/partition-0", "customercenter/projector", "timers"],
   nodes: ["n1", "n2"],
+  shards: [],
 };
 const kind = (group: (typeof groups)[number], name: string) =>
   kinds[group].find(one => one.name === name) ?? assert.fail();

@@ -6,7 +6,8 @@ import { ask, asProblem, changeHeaders, Problem, read, request, sleep } from "..
 import { create, numbered } from "../../core/rows";
 import { prefix } from "../../core/site";
 import { fromMenu } from "../../welcome/first";
-import type { Bulkheads, Circuit, ContextState, CountedBooks, Fault, Spans } from "../answers";
+import type { Bulkheads, Circuit, ClusterState, ContextState, CountedBooks, Fault, Spans } from "../answers";
+import { ofShard, shardsOf } from "../shards";
 
 // ---- putting back
 
@@ -261,10 +262,14 @@ export class Lab {
 
   // ---- breaking things
 
+  /** In every shard: orders go to any of them. */
   async fault(fields: Readonly<Record<string, unknown>>): Promise<void> {
     const body = { durationMs: LONGEST_MS, note: "drill", ...fields };
-    const { id } = await request<{ id: number }>("POST", "/actuator/faults", { body });
-    this.back.add({ method: "DELETE", path: `/actuator/faults/${id}` });
+    const shards = shardsOf(await orNothing<ClusterState>("/actuator/cluster")); // 404: it stands alone
+    for (const shard of shards.length > 0 ? shards : [undefined]) {
+      const { id } = await request<{ id: number }>("POST", ofShard("/actuator/faults", shard), { body });
+      this.back.add({ method: "DELETE", path: ofShard(`/actuator/faults/${id}`, shard) });
+    }
   }
 
   async stop(context: string): Promise<void> {

@@ -65,6 +65,8 @@ export interface Parts {
   /** "payment/partition-3", "customercenter/projector", "timers". */
   readonly actors: readonly string[];
   readonly nodes: readonly string[];
+  /** None: all data are in one. */
+  readonly shards: readonly number[];
 }
 
 const pairs = (names: readonly string[]) =>
@@ -104,6 +106,16 @@ export function fieldsOf(group: Group, kind: Kind, parts: Parts): Field[] {
       hint,
     },
   ];
+  const choices = parts.shards.map(shard => ({ value: String(shard), label: String(shard) }));
+  if (choices.length > 0)
+    fields.push({
+      name: "shard",
+      label: say("shard"),
+      kind: "choice",
+      required: true,
+      choices,
+      hint: say("shardHint"),
+    });
   const addNumber = (name: string, label: Parameters<typeof say>[0], more: Partial<Field>) =>
     fields.push({ name, label: say(label), kind: "number", ...more });
   if (kind.delay) {

@@ -13,13 +13,15 @@ import { type Column, Table } from "../../parts/table";
 import { Badge } from "../../parts/values";
 import type { ClusterState, Fault, Supervised } from "../answers";
 import { Drills } from "../drills/drills";
+import { keyOf, ofShard, shardsOf } from "../shards";
 import { say as title } from "../texts";
 import { endsTheNode, fieldsOf, type Group, groups, kinds, type Parts } from "./kinds";
 import { say } from "./texts";
 import "./faults.css";
 
-function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, note }: Fault) {
+function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, note, shard }: Fault) {
   const parts = [
+    shard !== undefined && say("inShard", { shard }),
     delayMaxMs !== undefined && say("delayOf", { from: duration(delayMinMs), to: duration(delayMaxMs) }),
     byMs !== undefined && say("byOf", { time: duration(byMs) }),
     rate !== undefined && say("rateOf", { percent: number(rate * 100, 1) }),
@@ -36,8 +38,8 @@ function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, not
 /** The faults that somebody has injected: what they strike, how often they did, and how to end them. */
 function ActiveFaults({ faults, onChange }: { faults: readonly Fault[]; onChange: () => void }) {
   const heal = (path: string) => () => request("DELETE", `/actuator/faults${path}`).finally(onChange);
-  const healOne = ({ id }: Fault) => (
-    <Act onAct={heal(`/${id}`)} done={say("healed")}>
+  const healOne = ({ id, shard }: Fault) => (
+    <Act onAct={heal(ofShard(`/${id}`, shard))} done={say("healed")}>
       {say("heal")}
     </Act>
   );
@@ -55,7 +57,7 @@ function ActiveFaults({ faults, onChange }: { faults: readonly Fault[]; onChange
       {faults.length === 0 && <p class="good">✓ {say("none")}</p>}
       {faults.length > 0 && (
         <>
-          <Table rows={faults} keyOf={({ id }) => id} columns={columns} />
+          <Table rows={faults} keyOf={keyOf} columns={columns} />
           <Act kind="main" onAct={heal("")} done={say("healed")}>
             {say("healAll")}
           </Act>
@@ -80,6 +82,7 @@ function useParts(): Parts {
     contexts: data?.contexts ?? [],
     actors: actorsOf(root.value.data),
     nodes: cluster.value.data?.nodes.map(({ node }) => node) ?? [],
+    shards: shardsOf(cluster.value.data),
   };
 }
 
@@ -90,8 +93,10 @@ function BreakSomething({ onChange }: { onChange: () => void }) {
   const there = groups.filter(group => group !== "nodes" || parts.nodes.length > 0);
   const [group, name] = chosen.split(".") as [Group, string];
   const kind = kinds[group].find(one => one.name === name);
-  const start = async (values: Values) => {
-    await request("POST", "/actuator/faults", { body: { ...values, kind: name } });
+  const start = async ({ shard, ...values }: Values) => {
+    await request("POST", ofShard("/actuator/faults", shard === undefined ? undefined : Number(shard)), {
+      body: { ...values, kind: name },
+    });
     notify(say("started"));
     onChange();
   };

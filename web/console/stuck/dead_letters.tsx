@@ -5,16 +5,19 @@ import { Act, Sure } from "../../parts/act";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Payload, Time } from "../../parts/values";
 import type { DeadLetter } from "../answers";
+import { keyOf, ofShard } from "../shards";
 import { say } from "./texts";
 
 export const TraceLink = ({ to }: { to: string }) => <a href={href(`console/trace/${to}`)}>{to}</a>;
 
+type Treatment = (letter: DeadLetter) => Promise<unknown>;
+
 /** Does it to each, one after the other, whatever becomes of the others. Throws with how many were refused, and why the first was. */
-async function toEach(letters: readonly DeadLetter[], act: (id: number) => Promise<unknown>): Promise<void> {
+async function toEach(letters: readonly DeadLetter[], act: Treatment): Promise<void> {
   const refusals: string[] = [];
-  for (const { id } of letters) {
+  for (const letter of letters) {
     try {
-      await act(id);
+      await act(letter);
     } catch (why) {
       refusals.push(asProblem(why).message);
     }
@@ -24,8 +27,9 @@ async function toEach(letters: readonly DeadLetter[], act: (id: number) => Promi
     throw new Problem(409, say("someFailed", { failed: refusals.length, count: letters.length, why: first }));
 }
 
-const replay = (id: number) => request("POST", `/actuator/deadletters/${id}/replay`, { body: {} });
-const drop = (id: number) => request("DELETE", `/actuator/deadletters/${id}`);
+const replay = ({ id, shard }: DeadLetter) =>
+  request("POST", ofShard(`/actuator/deadletters/${id}/replay`, shard), { body: {} });
+const drop = ({ id, shard }: DeadLetter) => request("DELETE", ofShard(`/actuator/deadletters/${id}`, shard));
 
 const Letter = ({ message, state, reason, fields, traceId }: DeadLetter) => (
   <details>
@@ -40,13 +44,12 @@ const Letter = ({ message, state, reason, fields, traceId }: DeadLetter) => (
 
 /** Messages whose handlers failed too often: one or many are sent again, or dropped. */
 export function DeadLetters({ letters, onChange }: { letters: readonly DeadLetter[]; onChange: () => void }) {
-  const [chosen, setChosen] = useState<ReadonlySet<number>>(new Set());
-  const there = letters.filter(({ id }) => chosen.has(id));
+  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const there = letters.filter(letter => chosen.has(keyOf(letter)));
   const replayable = there.filter(({ state }) => state === "replayable");
-  const act = (which: readonly DeadLetter[], what: (id: number) => Promise<unknown>) => () =>
-    toEach(which, what).finally(onChange);
+  const act = (which: readonly DeadLetter[], what: Treatment) => () => toEach(which, what).finally(onChange);
   const checkbox = (which: readonly DeadLetter[], label: string) => {
-    const ids = which.map(({ id }) => id);
+    const ids = which.map(keyOf);
     const choose = (isChosen: boolean) =>
       setChosen(before => new Set(isChosen ? [...before, ...ids] : [...before].filter(id => !ids.includes(id))));
     const checked = ids.every(id => chosen.has(id));
@@ -62,7 +65,7 @@ export function DeadLetters({ letters, onChange }: { letters: readonly DeadLette
   const columns: readonly Column<DeadLetter>[] = [
     {
       title: checkbox(letters, say("chooseAll")),
-      cell: letter => checkbox([letter], say("choose", { name: `${letter.message} ${letter.id}` })),
+      cell: letter => checkbox([letter], say("choose", { name: `${letter.message} ${keyOf(letter)}` })),
     },
     { title: say("message"), cell: Letter },
     { title: say("receiver"), cell: ({ context, aggregate }) => <TraceLink to={`${context}/${aggregate}`} /> },
@@ -76,7 +79,7 @@ export function DeadLetters({ letters, onChange }: { letters: readonly DeadLette
         {say("letters")} <Badge tone="bad">{letters.length}</Badge>
       </h2>
       <p>{say("lettersAbout")}</p>
-      <Table rows={letters} keyOf={({ id }) => id} columns={columns} />
+      <Table rows={letters} keyOf={keyOf} columns={columns} />
       <p class="row">
         <Act kind="main" disabled={replayable.length === 0} onAct={act(replayable, replay)} done={say("replayed")}>
           {say("replay", { count: replayable.length })}
