@@ -54,6 +54,13 @@ class Canaries(unittest.TestCase):
         self.assertIsNone(mutant.git_apply(file, self.directory))
         self.assertEqual((self.directory / "x.txt").read_text(), "two\n")
 
+    def test_a_copy_lacks_the_data_of_a_node_but_no_sources_in_a_folder_of_that_name(self):
+        source, copy = self.directory / "source", self.directory / "copy"
+        for folder in ("data", "console/data"):
+            (source / folder).mkdir(parents=True)
+        run.sync(source, copy)
+        self.assertEqual(sorted(str(path.relative_to(copy)) for path in copy.rglob("*")), ["console", "console/data"])
+
     def test_a_copy_follows_its_source_and_keeps_times(self):
         source, copy = self.directory / "source", self.directory / "copy"
         (source / "sub").mkdir(parents=True)

@@ -19,11 +19,12 @@ import mutant
 
 TREE = mutant.REPOSITORY / "build" / "mutants"
 BUILD = TREE / "build" / "dev"
-LEFT_OUT = {"build", "data", ".git", "__pycache__", ".pytest_cache"}
+LEFT_OUT = frozenset({"node_modules", "__pycache__", ".pytest_cache"})
+LEFT_OUT_AT_TOP = LEFT_OUT | {"build", "data", ".git"}
 TEST_LIMIT_S = 900
 
 
-def sync(source, target, left_out=frozenset(LEFT_OUT)):
+def sync(source, target, left_out=LEFT_OUT_AT_TOP):
     """Makes target what source is. A file that is the same keeps its time, so that nothing is compiled without need."""
     target.mkdir(parents=True, exist_ok=True)
     names = {entry.name for entry in source.iterdir() if entry.name not in left_out}
@@ -33,7 +34,7 @@ def sync(source, target, left_out=frozenset(LEFT_OUT)):
     for name in names:
         one, other = source / name, target / name
         if one.is_dir():
-            sync(one, other, left_out)
+            sync(one, other, LEFT_OUT)
         elif not other.is_file() or one.read_bytes() != other.read_bytes():
             shutil.copyfile(one, other)
             shutil.copymode(one, other)
