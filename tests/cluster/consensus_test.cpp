@@ -129,7 +129,7 @@ TEST_CASE("consensus: given a replica that gives way, when nobody leads, then an
     const auto somebody_leads = [&] { return g[1].status().leader != 0; };
     int ticks = 0;
     for (; ticks < 200 && !somebody_leads(); ++ticks)
-      for (const replica_id id : {1, 2, 3}) g[id].tick(), g.settle();
+      for (const replica_id id : {1U, 2U, 3U}) g[id].tick(), g.settle();
     REQUIRE(somebody_leads());
     if (other_is_there) CHECK(g[1].status().leader != 1);
     if (!other_is_there) CHECK(ticks > 30);
@@ -163,7 +163,7 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
     g[1].campaign();
     g.settle();
     g.marks[1].who.voters = {1};
-    for (const replica_id id : {2, 3}) {
+    for (const replica_id id : {2U, 3U}) {
       g.add(id, {});
       auto voters = g.marks[1].who.voters;
       CHECK(g[1].change_members(voters, {id}));

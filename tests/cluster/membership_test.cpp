@@ -23,7 +23,7 @@ class leading_replica {
       here_->tick();
       here_->advance();
     }
-    for (const replica_id id : {1, 2, 3}) here_->propose(put_node("n" + std::to_string(id), {id, ""}), [](proposal_result) {});
+    for (const replica_id id : {1U, 2U, 3U}) here_->propose(put_node("n" + std::to_string(id), {id, ""}), [](proposal_result) {});
     here_->advance();
   }
   replica& operator*() { return *here_; }
@@ -79,7 +79,7 @@ TEST_CASE("membership: given fewer replicas than nodes, then only who is placed 
   leading_replica leader;
   const membership::time now{seconds(100)};
   membership m({2, 2});  // n3 and n1
-  for (const replica_id id : {2, 3}) {
+  for (const replica_id id : {2U, 3U}) {
     REQUIRE(m.consider(*leader, {"n" + std::to_string(id), {id, ""}, 0}, now));
     leader->advance();
   }
