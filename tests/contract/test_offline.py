@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from crema import Node, nothing_under_way, place, run
+from crema import Node, nothing_under_way, place, run, wait_until
 
 DEADLINE_S = 20
 
@@ -197,6 +197,7 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     node = Node(tmp_path)
     node.start()
     place(node)
+    wait_until((node.data / "log" / "0000000000000002.log").exists, what="the segment that is made ahead")
     node.kill9()
     (node.data / "log" / "0000000000000001.log").unlink()
     assert "0000000000000002.log at offset 0, which has no entry" in refused(node)
