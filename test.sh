@@ -10,6 +10,7 @@ source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 build="$source_dir/build"
 all=
 [[ ${1:-} == --all ]] && all=yes && shift
+unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # of the node that somebody has tried in this terminal
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
