@@ -126,6 +126,7 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
         bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
                                    " is expected, as each shard has faults and dead letters of its own. Their lists tell the shard."),
         r);
+  if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
   return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);
 }

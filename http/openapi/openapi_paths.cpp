@@ -434,7 +434,7 @@ void add_parameters(json& paths, const system_declaration& system) {
   std::vector<std::string> slugs;
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
   const auto context = query("context", context_names(system), "Only those of this context.");
-  const auto shard = query("shard", {{"type", "integer"}, {"minimum", 0}},
+  const auto shard = query("shard", between(0, INT64_MAX),
                            "Of which shard, where there are several. Needed with a number, and to inject a fault; the lists tell it.");
   const std::pair<const char*, json> parameters[] = {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The end of a problem's `type`.")},

@@ -184,6 +184,11 @@ def test_every_system_has_its_own_under_all(tmp_path):
         node.kill9()
 
 
+def test_a_shard_that_is_no_number_is_refused(node):
+    refused = node.get("/actuator/faults?shard=first", headers=node.as_manager)
+    assert (refused.status_code, refused.json()["field"]) == (400, "shard")
+
+
 def test_the_command_line_adds_lists_and_clears(node):
     at = ["--url", node.base, "--token", "drill"]
     added = run("fault", "add", "order->payment", "--kind", "drop", "--rate", "0.1", "--for", "30s", *at)

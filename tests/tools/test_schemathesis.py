@@ -34,7 +34,7 @@ def schemathesis(node, document, tmp_path, *arguments):
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",
         "--no-color", "--request-timeout", "10", "--warnings", "off", "--generation-database", "none",
         "--header", f"Authorization: {node.as_manager['Authorization']}", *arguments,
-        env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks", "PYTHONPATH": str(HERE)}, cwd=node.directory)
+        env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks", "PYTHONPATH": str(HERE)}, cwd=node.directory, deadline_s=450)
 
 
 def test_schemathesis_finds_nothing(own, tmp_path):
