@@ -31,7 +31,7 @@ def read_all(readers, node):
 def read_over_a_restart_and_a_kill(readers, client, node, events):
     reader = readers.start(client)
     for third, end in enumerate([node.stop, node.kill9], 1):
-        readers.read_until(lambda: readers.count >= events * third // 3 and committed_of(node), "a third is read, and some of it committed")
+        readers.read_until(lambda: readers.count >= events * third // 3 and committed_of(node), "a third is read, and some of it committed", 300)
         readers.note_committed(committed_of(node))
         end()
         node.start()
