@@ -248,6 +248,14 @@ struct lone_leader {
   hosted_node node;
 };
 
+std::string stopped_follower_that_has(three_nodes& t, const std::string& key, const std::string& value) {
+  t.put(key, value);
+  auto name = t.follower();
+  REQUIRE(eventually([&] { return t.get(name, key) == value; }));
+  t.stop(name);
+  return name;
+}
+
 }  // namespace
 
 TEST_CASE("the lead goes where an operator wants it, and leaves a node that is drained") {
@@ -385,10 +393,7 @@ TEST_CASE("a replica leaves a drained node only once another one votes in its pl
 
 TEST_CASE("a node whose data differ from those of the others gets theirs") {
   three_nodes t;
-  t.put("a", "right");
-  const auto odd = t.follower();
-  REQUIRE(eventually([&] { return t.get(odd, "a") == "right"; }));
-  t.stop(odd);
+  const auto odd = stopped_follower_that_has(t, "a", "right");
   t.put_at_rest(odd, "a", "wrong");
   t.start(odd);
   REQUIRE(t.get(odd, "a") == "wrong");
@@ -400,10 +405,7 @@ TEST_CASE("a node whose data differ from those of the others gets theirs") {
 // A read that was let go just before looks at the state without waiting again.
 TEST_CASE("a node that is copied anew does not offer its empty state to readers") {
   three_nodes t;
-  t.put("a", "right");
-  const auto odd = t.follower();
-  REQUIRE(eventually([&] { return t.get(odd, "a") == "right"; }));
-  t.stop(odd);
+  const auto odd = stopped_follower_that_has(t, "a", "right");
   t.put_at_rest(odd, "a", "wrong");
   t.start(odd);
   std::set<std::string> offered;
@@ -418,10 +420,7 @@ TEST_CASE("a node that is copied anew does not offer its empty state to readers"
 
 TEST_CASE("a node that cannot read some of its data goes on, and gets those of the others") {
   three_nodes t;
-  t.put("a", "right");
-  const auto odd = t.follower();
-  REQUIRE(eventually([&] { return t.get(odd, "a") == "right"; }));
-  t.stop(odd);
+  const auto odd = stopped_follower_that_has(t, "a", "right");
   const std::string value(100, 'v');
   t.put_at_rest(odd, "b", value);
   {
