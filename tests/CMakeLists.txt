@@ -104,7 +104,7 @@ add_test(NAME "simulation: two processes come to the same hashes"
 
 add_test(NAME "layering: every include is allowed" COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py)
 add_test(NAME "links: every file that is named exists" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/links_test.py)
-# What jemalloc does not replace (malloc_trim, mallopt, mallinfo) would reach the C library's allocator, which is not set up beside it.
+# The program's memory is jemalloc's. So it must call no function of the C library's allocator.
 if(NOT CREMA_SANITIZE)
   set(one_allocator "allocator: the program calls no other than jemalloc")
   add_test(NAME ${one_allocator} COMMAND ${CMAKE_NM} --dynamic --undefined-only $<TARGET_FILE:crema>)
