@@ -8,7 +8,7 @@
 // for an hour at the least (runtime.idempotencyHours).
 
 import { signal } from "@preact/signals";
-import { Problem } from "./problem";
+import { type abandonments, type Outcome, Problem } from "./problem";
 import { prefix } from "./site";
 
 export interface Command {
@@ -25,8 +25,8 @@ export interface Command {
 interface Intent extends Command {
   readonly key: string;
   readonly since: number;
-  /** The node may have carried it out. */
-  readonly isOpen?: boolean;
+  /** Of all tries so far. An intent that is done is not kept. */
+  readonly outcome: Exclude<Outcome, "done">;
 }
 
 type Send<T> = (key: string, end: AbortSignal) => Promise<T>;
@@ -72,12 +72,12 @@ function intentOf(command: Command): Intent {
   const alive = intents.filter(isAlive);
   const isSame = (one: Command) =>
     one.method === command.method && one.path === command.path && one.body === command.body;
-  const intent = alive.find(isSame) ?? { ...command, key: newKey(), since: Date.now() };
+  const intent = alive.find(isSame) ?? { ...command, key: newKey(), since: Date.now(), outcome: "not-done" };
   keep([...alive.filter(one => one !== intent), intent]);
   return intent;
 }
 
-const endsAs = (kind: "let-go" | "given-up" | "interrupted") => new Problem(0, "", undefined, undefined, kind);
+const endsAs = (kind: (typeof abandonments)[number]) => new Problem(0, "", undefined, undefined, kind);
 
 /** The answer, or why there is none. */
 async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): Promise<T | Problem> {
@@ -93,11 +93,16 @@ async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): P
   }
 }
 
-/** Whether a refusal tells that the node has not carried it out. An earlier try may have been, of which no answer came. */
-function isTheEnd({ isOpen, kind, status }: Problem, wasOpen: boolean): boolean {
-  if (isOpen || kind === "internal") return false;
-  return !wasOpen || ![401, 403, 429, 503].includes(status); // these are said before the node looks for the key
-}
+// The node may refuse so before it looks for the key. That says nothing about an earlier try.
+const isBeforeTheKey = ({ status, kind }: Problem) => [401, 403, 408, 429, 503].includes(status) || kind === "internal";
+
+const outcomeAfter = (before: Intent["outcome"], answer: Problem) =>
+  before === "unknown" && isBeforeTheKey(answer) ? "unknown" : answer.outcome;
+
+const withOutcome = (answer: Problem, outcome: Intent["outcome"]) =>
+  answer.outcome === outcome
+    ? answer
+    : new Problem(answer.status, answer.message, undefined, undefined, "outcome-unknown");
 
 const pause = (ms: number, given: AbortSignal) =>
   new Promise<void>(resolve => {
@@ -106,29 +111,30 @@ const pause = (ms: number, given: AbortSignal) =>
     setTimeout(resolve, ms);
   });
 
-async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal, onOpen: () => void): Promise<T> {
-  let { isOpen = false } = intent;
+async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal, onUnknown: () => void): Promise<T> {
+  let { outcome } = intent;
   for (let tries = 1; ; ++tries) {
     const answer = await sendOnce(intent, send, given);
     if (!(answer instanceof Problem)) {
       keep(without(intent));
       return answer;
     }
-    isOpen ||= answer.isOpen;
-    const goesOn = answer.isOpen || (answer.isOfTheWay && (isOpen || tries < TRIES));
-    keep([...without(intent), ...(goesOn || !isTheEnd(answer, isOpen) ? [{ ...intent, isOpen }] : [])]);
-    if (!goesOn) throw answer;
-    if (isOpen) onOpen();
+    outcome = outcomeAfter(outcome, answer);
+    const isUnknown = outcome === "unknown";
+    const goesOn = answer.isOfTheWay && (isUnknown || tries < TRIES);
+    keep([...without(intent), ...(goesOn || isUnknown ? [{ ...intent, outcome }] : [])]);
+    if (!goesOn) throw withOutcome(answer, outcome);
+    if (isUnknown) onUnknown();
     await pause(answer.retryAfterMs ?? Math.min(PAUSE_MS * tries, PAUSE_MAX_MS), given);
   }
 }
 
-/** Sends a command until its end is known. Throws a Problem where it was refused, given up, or too old. */
+/** Sends a command until its end is known. Throws a Problem, with the outcome of all tries, where it was refused, given up, or too old. */
 export async function carryOut<T>(command: Command, send: Send<T>): Promise<T> {
   const intent = intentOf(command);
   const end = new AbortController();
   const others = () => waiting.peek().filter(one => one !== end);
-  let isLate = intent.isOpen;
+  let isLate = intent.outcome === "unknown";
   const tellOfIt = () => {
     isLate = true;
     waiting.value = [...others(), end];
@@ -146,7 +152,7 @@ export async function carryOut<T>(command: Command, send: Send<T>): Promise<T> {
 export function resume(carry: (command: Command) => Promise<unknown>): readonly Promise<unknown>[] {
   const found = interrupted;
   interrupted = [];
-  keep(intents.map(intent => (found.includes(intent) ? { ...intent, isOpen: true } : intent)));
+  keep(intents.map(intent => (found.includes(intent) ? { ...intent, outcome: "unknown" } : intent)));
   return found.map(async intent => {
     if (intent.isSecret) throw endsAs("interrupted");
     return isAlive(intent) ? carry(intent) : Promise.reject(endsAs("given-up"));

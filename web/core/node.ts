@@ -19,11 +19,13 @@ interface Options {
 }
 
 async function problemOf(answer: Response): Promise<Problem> {
-  const said = await answer.json().catch(() => ({}));
+  const said = (await answer.json().catch(() => undefined)) ?? {};
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
   const message = said.detail ?? said.title ?? answer.statusText;
-  return new Problem(answer.status, message, said.field, retryAfterMs, said.type?.split("/").at(-1), said);
+  // A gateway may answer with problem documents of its own. The type of the node's is a path.
+  const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
+  return new Problem(answer.status, message, said.field, retryAfterMs, kind, said);
 }
 
 /**

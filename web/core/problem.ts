@@ -1,5 +1,13 @@
 // Why a request was refused, or that nobody answered it.
 
+/** Whether a change was carried out. It is unknown unless the node has said which of the other two it is. */
+export type Outcome = "done" | "not-done" | "unknown";
+
+/** Why the page has stopped sending a change whose outcome is unknown (intents.ts). */
+export const abandonments = ["let-go", "given-up", "interrupted"] as const;
+
+const unknownKinds: readonly string[] = ["outcome-unknown", ...abandonments];
+
 /** As the node says it (RFC 9457). Status 0: nobody answered. */
 export class Problem extends Error {
   constructor(
@@ -7,7 +15,7 @@ export class Problem extends Error {
     message: string,
     readonly field?: string,
     readonly retryAfterMs?: number,
-    /** "stopped", "overloaded": see docs/errors. */
+    /** "stopped", "overloaded": see docs/errors. Undefined: the answer is not a problem document of the node. */
     readonly kind?: string,
     /** All that was answered: health tells with a 503 what is DOWN. */
     readonly answer?: unknown,
@@ -16,12 +24,10 @@ export class Problem extends Error {
   }
   /** Nobody answered, or only somebody in between: the same request may well succeed later. */
   get isOfTheWay(): boolean {
-    return this.status === 0 || this.status === 502 || this.status === 503;
+    return this.status === 0 || this.status === 503 || (this.status >= 500 && this.kind === undefined);
   }
-  /** Nobody knows whether the node has done what was asked for: no answer came from it, or it does not know itself. */
-  get isOpen(): boolean {
-    const isOfAProxy = this.kind === undefined && this.status >= 502 && this.status <= 504;
-    return this.status === 0 || isOfAProxy || this.kind === "outcome-unknown";
+  get outcome(): Exclude<Outcome, "done"> {
+    return this.kind === undefined || unknownKinds.includes(this.kind) ? "unknown" : "not-done";
   }
 }
 

@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { doneLate, waiting } from "../core/intents";
 import { Problem, resumeChanges } from "../core/node";
 import { language } from "../core/preferences";
+import type { Outcome } from "../core/problem";
 import { session } from "../core/session";
 import { refusedInKorean, say } from "./texts";
 
@@ -23,20 +24,28 @@ export function reasonOf({ kind = "", message }: Problem): string {
   return own ? `${own} (${message})` : message || say("noAnswer");
 }
 
-/** Waits for what was asked for. `reasons`: what to say of each kind of problem: {conflict: "Somebody was faster."}. */
+/** What to tell people of a change that did not succeed. It reads as a refusal only where the node has proven one. */
+export function failureOf(why: unknown): { text: string; outcome: Outcome } {
+  if (!(why instanceof Problem)) return { text: why instanceof Error ? why.message : String(why), outcome: "not-done" };
+  const { outcome, status, message } = why;
+  const isBare = outcome === "unknown" && status !== 0;
+  return { text: isBare ? `${say("outcomeUnknown")} (${message || status})` : reasonOf(why), outcome };
+}
+
+/** Waits for what was asked for. `reasons`: what to say of each kind of refusal: {conflict: "Somebody was faster."}. */
 export async function explained<T>(asked: Promise<T>, reasons: Readonly<Record<string, string>>): Promise<T> {
   try {
     return await asked;
   } catch (why) {
     const text = why instanceof Problem ? reasons[why.kind ?? ""] : undefined;
-    throw why instanceof Problem && text ? new Problem(why.status, text, undefined, why.retryAfterMs) : why;
+    throw text ? new Error(text) : why;
   }
 }
 
 interface Notice {
   readonly id: number;
   readonly text: string;
-  readonly failed: boolean;
+  readonly outcome: Outcome;
 }
 
 const SHOWN_FOR_MS = 6000;
@@ -47,24 +56,23 @@ const drop = (id: number) => {
   notices.value = notices.value.filter(notice => notice.id !== id);
 };
 
-export function notify(text: string, { failed = false } = {}): void {
+export function notify(text: string, outcome: Outcome = "done"): void {
   const id = ++newest;
-  notices.value = [...notices.value.slice(-3), { id, text, failed }];
-  setTimeout(drop, failed ? 2 * SHOWN_FOR_MS : SHOWN_FOR_MS, id);
+  notices.value = [...notices.value.slice(-3), { id, text, outcome }];
+  setTimeout(drop, outcome === "done" ? SHOWN_FOR_MS : 2 * SHOWN_FOR_MS, id);
 }
 
-/** Why something that somebody asked for was not done. */
 export function notifyFailure(why: unknown): void {
-  const text = why instanceof Problem ? reasonOf(why) : String(why);
-  notify(text, { failed: true });
+  const { text, outcome } = failureOf(why);
+  notify(text, outcome);
 }
 
 export function Notices() {
   return (
     <div class="notices" role="status" aria-live="polite">
       <Unanswered />
-      {notices.value.map(({ id, text, failed }) => (
-        <p key={id} class={failed ? "notice failed" : "notice"}>
+      {notices.value.map(({ id, text, outcome }) => (
+        <p key={id} class={`notice ${outcome}`}>
           {text}
           <button type="button" class="quiet" aria-label={say("close")} onClick={() => drop(id)}>
             ×
@@ -91,7 +99,7 @@ function Unanswered() {
     for (const one of waiting.value) one.abort();
   };
   return (
-    <p class="notice waits">
+    <p class="notice unknown">
       {say("sentAgain")}
       <button type="button" class="quiet" onClick={giveUp}>
         {say("giveUp")}

@@ -10,6 +10,10 @@ export const say = texts({
     "The node did not answer, and this is not sent again by itself. Look whether it was done.",
     "노드가 응답하지 않았으며, 이 요청은 자동으로 다시 보내지 않습니다. 처리되었는지 확인하세요.",
   ],
+  outcomeUnknown: [
+    "It is not known whether this was done. Check before you ask again.",
+    "처리되었는지 알 수 없습니다. 다시 요청하기 전에 확인하세요.",
+  ],
   sentAgain: [
     "The node does not answer. What you asked for is sent again until it does, and done only once.",
     "노드가 응답하지 않습니다. 요청하신 일은 응답할 때까지 다시 보내며, 한 번만 처리됩니다.",

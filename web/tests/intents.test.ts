@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { INTENT_LIVES_MS, waiting } from "../core/intents";
 import { Problem, request } from "../core/node";
-import { reasonOf } from "../parts/notices";
+import { failureOf, reasonOf } from "../parts/notices";
 import { answering, refusal } from "./fake_node";
 
 const made = { status: 201 };
@@ -49,9 +49,34 @@ test("who gives up is told that it may have been done, and the same once more is
 
 test("a refusal by the door does not tell whether an earlier try was carried out", async () => {
   const asked = answering(undefined, refusal(401, "unauthorized"), made);
-  await assert.rejects(order(4), { kind: "unauthorized" });
+  await assert.rejects(order(4), { status: 401, outcome: "unknown" });
   await order(4);
   assert.equal(keysOf(asked), 1);
+});
+
+test("only a problem document of the node proves that nothing was done", async () => {
+  const gateways = { status: 500, body: { type: "https://gateway.example/problems/upstream" } };
+  const answers = [
+    [refusal(409, "conflict"), "not-done"],
+    [refusal(503, "overloaded"), "not-done"],
+    [refusal(504, "timed-out"), "not-done"],
+    [{ status: 500, body: { type: "/hotel/problems/partner-failed", detail: "Undone." } }, "not-done"],
+    [refusal(503, "outcome-unknown"), "unknown"],
+    [undefined, "unknown"],
+    [{ status: 500 }, "unknown"],
+    [{ status: 524, body: null }, "unknown"],
+    [{ status: 503, body: { type: "about:blank" } }, "unknown"],
+    [gateways, "unknown"],
+  ] as const;
+  for (const [answer, expected] of answers) {
+    answering(answer);
+    const { outcome, text } = await request("POST", "/actuator/faults").then(() => assert.fail(), failureOf);
+    assert.equal(outcome, expected, JSON.stringify(answer));
+    assert.equal(/whether (it|this) was done/.test(text), expected === "unknown", text);
+  }
+  const asked = answering(gateways, { status: 524 }, made);
+  await order(6);
+  assert.deepEqual([asked.length, keysOf(asked)], [3, 1]);
 });
 
 test("nobody gets a coffee that he asked for too long ago", async t => {

@@ -40,8 +40,8 @@ function Offer({ id, onExchanged }: { id: string; onExchanged: () => void }) {
       await request("PATCH", `/wallets/${id}`, { body: { status: "Exchanged" } });
       onExchanged();
     } catch (why) {
-      const { kind = "" } = asProblem(why);
-      if (!(kind in reasons)) throw why; // nobody knows whether it was done
+      const { kind = "", outcome } = asProblem(why);
+      if (outcome === "unknown" || !(kind in reasons)) throw why;
       setRefused(kind as Reason);
     }
   };

@@ -226,7 +226,7 @@ interface Load {
   readonly untilMs: number;
   /** Enough was seen. */
   readonly until?: (facts: Facts) => boolean;
-  /** Orders without an answer are sent again, under the same key. */
+  /** Orders that are refused for a moment are sent again, too, under the same key. */
   readonly insists?: boolean;
 }
 
@@ -360,11 +360,14 @@ export class Lab {
   private async order(insists: boolean): Promise<void> {
     this.see({ sent: this.facts.value.sent + 1 });
     const key = newKey();
+    let isUnknown = false; // such an order is neither refused nor failed, and has to be put back if it was accepted
     for (;;) {
       const answer = await this.post(key);
       const { accepted, refused, failed, repeated } = this.facts.value;
       if (answer === undefined) return this.see({ accepted: accepted + 1 });
-      if (insists && answer.isOfTheWay && !this.end.aborted) {
+      isUnknown ||= answer.outcome === "unknown";
+      if ((insists || isUnknown) && answer.isOfTheWay) {
+        if (this.end.aborted) return;
         this.see({ repeated: repeated + 1, wasAway: this.facts.value.wasAway || answer.status === 0 });
         await sleep(300);
         continue;
