@@ -137,6 +137,9 @@ class session : public std::enable_shared_from_this<session> {
   void stream_step();
   std::optional<event_page> read_page(const event_query& query) const;
   void stream_page(std::optional<event_page> found);
+  void send_heartbeat();
+  void confirm_state();
+  std::function<void()> waker();
   void write_piece(bool last);
   void on_piece_written(const error_code& ec, bool last);
   void stream_sleep();
@@ -181,14 +184,18 @@ class session : public std::enable_shared_from_this<session> {
   unsigned status_ = 0;
   std::optional<std::string> signed_in_or_out_;  // who has, by the present answer
 
+  /// Whether this node has everything that its cluster has acknowledged.
+  enum class confirmation : std::uint8_t { pending, given, refused };
+
   struct stream_state {
     stream_plan plan;
     std::shared_ptr<piece_maker> pieces;  // set: these are sent, and no events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);
+    steady::time_point heartbeat_at;                       // counted from the last write; while a confirmation is pending, its deadline
+    std::shared_ptr<std::atomic<confirmation>> confirmed;  // set: it was asked for since the last write
     bool chunked = true;
     bool head_sent = false;
-    bool heartbeat_due = false;
     bool behind = false;  // the page before was not the last one
     std::uint64_t bytes = 0;
   };

@@ -50,16 +50,8 @@ void session::start_stream(stream_plan plan) {
   if (plan.tells_place) head.header("Crema-From", place_of(at_->door, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
-  if (stream_->plan.follow || !at_->door.shards().empty()) {
-    // Before the first read: what is committed in between must wake us.
-    stream_->wakes = at_->door.subscribe([weak = weak_from_this(), woken = stream_->woken] {
-      if (woken->exchange(true)) return;  // already on its way
-      if (const auto self = weak.lock())
-        net::post(self->socket_.get_executor(), [weak] {
-          if (const auto s = weak.lock()) s->wake();
-        });
-    });
-  }
+  // Before the first read: what is committed in between must wake us.
+  if (stream_->plan.follow || !at_->door.shards().empty()) stream_->wakes = at_->door.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
   body_ = stream_->plan.sse ? "retry: 1000\n\n" : "";
   // No event: a browser only keeps the id, and sends it when it comes back.
@@ -70,6 +62,17 @@ void session::start_stream(stream_plan plan) {
     return write_piece(true);
   }
   stream_step();
+}
+
+// What it returns may be called on any thread.
+std::function<void()> session::waker() {
+  return [weak = weak_from_this(), woken = stream_->woken] {
+    if (woken->exchange(true)) return;  // already on its way
+    if (const auto self = weak.lock())
+      net::post(self->socket_.get_executor(), [weak] {
+        if (const auto s = weak.lock()) s->wake();
+      });
+  };
 }
 
 // With whether there are more; after a failure there are none.
@@ -112,7 +115,6 @@ void session::next_piece() {
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
   if (stream_->pieces) return next_piece();
-  stream_->heartbeat_due = phase_ == phase::stream_idle;
   phase_ = phase::streaming;
   request_.now = wall_clock();
   // A follower reads on only while its token counts, and it has not signed out.
@@ -144,11 +146,36 @@ void session::stream_page(std::optional<event_page> found) {
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
   stream_->behind = !found->at_end;
-  if (body_.empty() && found->at_end && stream_->heartbeat_due) body_ = stream_->plan.sse ? ": heartbeat\n\n" : "\n";
   if (found->at_end && !found->waits && !stream_->plan.follow) return write_piece(true);
   if (!body_.empty() || !stream_->head_sent) return write_piece(false);
-  if (found->at_end) return stream_sleep();
+  if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_sleep();
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
+}
+
+// A heartbeat tells the reader that it has missed nothing. In a cluster, that needs the same proof as a linearizable read. A node that
+// does not get it ends the stream, so that the reader turns to another node.
+void session::send_heartbeat() {
+  if (at_->door.may_lag()) {
+    if (!stream_->confirmed) return confirm_state();
+    const auto answer = stream_->confirmed->load();
+    if (answer == confirmation::pending && steady::now() < stream_->heartbeat_at) return stream_sleep();
+    if (answer != confirmation::given) return stream_->plan.follow ? write_piece(true) : hard_close();
+  }
+  body_ = stream_->plan.sse ? ": heartbeat\n\n" : "\n";
+  write_piece(false);
+}
+
+// Events are still sent while the answer is pending.
+void session::confirm_state() {
+  stream_->confirmed = std::make_shared<std::atomic<confirmation>>(confirmation::pending);
+  stream_->heartbeat_at = steady::now() + std::chrono::milliseconds(engine_->settings.request_time_limit_ms);
+  auto go = [confirmed = stream_->confirmed, wake_up = waker()](const std::optional<rejection>& why) {
+    confirmed->store(why ? confirmation::refused : confirmation::given);
+    wake_up();
+  };
+  const auto& query = stream_->plan.query;
+  query.context&& query.id ? at_->door.await_linearizable_of(*query.id, std::move(go)) : at_->door.await_linearizable(std::move(go));
+  stream_sleep();
 }
 
 void session::write_piece(bool last) {
@@ -173,6 +200,8 @@ void session::on_piece_written(const error_code& ec, bool last) {
   if (ec) return hard_close();
   head_.clear();
   body_.clear();
+  stream_->heartbeat_at = steady::now() + std::chrono::milliseconds(engine_->settings.event_heartbeat_ms);
+  stream_->confirmed.reset();
   if (!last) return stream_step();
   const bool ends = closing_ || engine_->draining();
   leave_stream();
@@ -182,16 +211,13 @@ void session::on_piece_written(const error_code& ec, bool last) {
 
 void session::stream_sleep() {
   phase_ = phase::stream_idle;
-  set_deadline_ms(engine_->settings.event_heartbeat_ms);
+  set_deadline(stream_->heartbeat_at);
   // By way of the queue: with many commits and few matches this would otherwise call itself ever deeper.
   if (stream_->woken->load()) net::post(socket_.get_executor(), [self = shared_from_this()] { self->wake(); });
 }
 
 void session::wake() {
-  if (phase_ == phase::stream_idle && stream_) {
-    phase_ = phase::streaming;  // not a heartbeat
-    stream_step();
-  }
+  if (phase_ == phase::stream_idle) stream_step();
 }
 
 void session::stream_end() {

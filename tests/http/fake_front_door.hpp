@@ -177,7 +177,8 @@ class door final : public front_door {
 
   bool queries_wait(std::optional<std::uint64_t>) const noexcept override { return is_elsewhere; }
 
-  bool lags = false, has_majority = true, is_elsewhere = false;
+  bool lags = false, is_elsewhere = false;
+  std::atomic<bool> has_majority{true};
   std::atomic<int> awaited{0};
   bool too_slow = false;
   bool is_ready = true;

@@ -250,6 +250,35 @@ TEST_CASE("server: a silent stream shows signs of life, an NDJSON one by empty l
   CHECK(lines.until("CupPlaced"));
 }
 
+TEST_CASE("server: a filtered stream gets heartbeats while other events keep waking it") {
+  running s;
+  s.settings.event_heartbeat_ms = 200;
+  client c(s.start());
+  c.send(get("/events?follow=true&id=999999"));
+  const std::jthread others([&s](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(5))) s.door.put("010", 1);
+  });
+  CHECK(c.until("1\r\n\n\r\n", 2));
+}
+
+TEST_CASE("server: a node that is cut off from its cluster ends its streams instead of sending heartbeats") {
+  running s;
+  s.door.lags = true;
+  s.settings.event_heartbeat_ms = 20;
+  s.settings.request_time_limit_ms = 300;
+  const auto port = s.start();
+  client lines(port), live(port);
+  lines.send(get("/events?follow=true"));
+  live.send(get("/events", "Accept: text/event-stream\r\n"));
+  REQUIRE(lines.until("1\r\n\n\r\n", 2));
+  REQUIRE(live.until(": heartbeat\n\n", 2));
+  s.door.has_majority = false;
+  for (auto* const reader : {&lines, &live}) {
+    CHECK(reader->until_closed());
+    CHECK(reader->seen.ends_with("0\r\n\r\n"));
+  }
+}
+
 TEST_CASE("server: given a query that took too long, then it is refused as an overload that passes") {
   running s;
   s.door.too_slow = true;
