@@ -6,7 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import { consolePages } from "./console/pages";
 import { applyPreferences } from "./core/preferences";
 import { place, startRouter } from "./core/router";
-import { awaitSession, session, shareSession } from "./core/session";
+import { awaitSession, identityOf, session, signInNeeded, watchSession } from "./core/session";
 import { systemName } from "./core/site";
 import { findPage, type Page, type PageProps, pagesOfSystem } from "./pages";
 import { Frame } from "./parts/frame";
@@ -48,12 +48,23 @@ function Present({ page, rest }: { page: Page; rest: string }) {
 function App() {
   const now = session.value;
   const found = findPage(pages, place.value.path);
-  if (!now || (now.asks && !now.signedIn)) return <Frame menus={[]}>{now ? <SignIn /> : <Loading />}</Frame>;
-  return <Frame menus={menus}>{found ? <Present {...found} /> : <Empty>{say("notFound")}</Empty>}</Frame>;
+  const needsSignIn = signInNeeded.value !== undefined;
+  const hasPage = now !== undefined && (!now.asks || now.signedIn);
+  // After a sign-in has expired, the page is only hidden: the same person finds it again as it was, with all that was typed.
+  return (
+    <Frame menus={hasPage && !needsSignIn ? menus : []}>
+      {!now && <Loading />}
+      {needsSignIn && <SignIn />}
+      {hasPage && (
+        <div key={identityOf(now)} hidden={needsSignIn}>
+          {found ? <Present {...found} /> : <Empty>{say("notFound")}</Empty>}
+        </div>
+      )}
+    </Frame>
+  );
 }
 
 applyPreferences();
 startRouter();
-shareSession();
+watchSession();
 render(<App />, document.body);
-void awaitSession();

@@ -11,10 +11,11 @@ const types = {
   ".svg": "image/svg+xml",
 };
 
-// Which system the node serves: the real server writes it into the page, so the page that it serves is asked.
-async function systemOf(node) {
+// The real server writes its system and some settings into the page, so the page that it serves is asked.
+async function rootOf(node) {
   const answer = await fetch(new URL("/ui/", node), { headers: { Accept: "text/html" } }).catch(() => undefined);
-  return (await answer?.text())?.match(/data-system="(\w*)"/)?.[1] || process.env.CREMA_SYSTEM || "cafeteria";
+  const written = (await answer?.text())?.match(/<html [^>]*>/)?.[0];
+  return written ?? `<html lang="en" data-system="${process.env.CREMA_SYSTEM || "cafeteria"}">`;
 }
 
 async function answerPage(directory, name, node, response) {
@@ -29,7 +30,7 @@ async function answerPage(directory, name, node, response) {
   }
   const html = await readFile(path.join(directory, "index.html"), "utf8");
   response.writeHead(200, { "Content-Type": types[".html"], "Cache-Control": "no-store" });
-  response.end(html.replace('data-system=""', `data-system="${await systemOf(node)}"`));
+  response.end(html.replace(/<html [^>]*>/, await rootOf(node)));
 }
 
 function pass(request, response, node) {

@@ -71,6 +71,7 @@ pages::pages(const server_settings& settings, std::string_view system) : compres
       index_ = with_value(std::string(f.plain), "data-system=\"", system);
       index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
       index_ = with_value(index_, "data-currency=\"", settings.currency);
+      index_ = with_value(index_, "data-heartbeat-ms=\"", std::to_string(settings.event_heartbeat_ms));
     }
     const auto type = type_of(f.name);
     files_.emplace(f.name,

@@ -25,7 +25,7 @@ def test_a_browser_is_led_to_the_pages_and_a_program_gets_links(node):
 
 def test_every_file_that_the_page_names_is_there_and_guarded(node):
     page = node.get("/ui/orders/17")  # a route of the pages' own
-    assert 'data-system="cafeteria"' in page.text
+    assert 'data-system="cafeteria"' in page.text and 'data-heartbeat-ms="15000"' in page.text
     named = files_of(page.text)
     assert {path.rsplit(".", 1)[1] for path in named} >= {"js", "css", "svg"}
     for path in named:

@@ -2,9 +2,12 @@
 //
 // The tab that holds the lock of a stream reads it, and tells the other tabs. When that tab goes, the next one gets the lock and reads on from
 // the place that it last heard of, so nothing is missed. Where a browser has no locks (plain http from another machine), each tab reads for
-// itself.
+// itself. A tab that hears neither events nor heartbeats takes the lock and connects anew: a proxy may have stalled the stream, or the
+// browser may have frozen the tab that read it.
 
+import { addSource, CONFIRMED_FOR_MS, type Source, updateFreshness } from "./freshness";
 import { ask, Problem, sleep, withQuery } from "./node";
+import { signIns } from "./session";
 import { prefix } from "./site";
 
 export interface NodeEvent {
@@ -27,7 +30,7 @@ export type StreamState = "connecting" | "open" | "lost" | "refused";
 
 interface Listener {
   onBatch(batch: Batch): void;
-  /** `lost`: it comes back by itself. A page that shows data reads them again at `open`. */
+  /** `lost`: it comes back by itself. `refused`: not before somebody signs in. A page that shows data reads them again at `open`. */
   onState?(state: StreamState): void;
 }
 
@@ -37,6 +40,7 @@ const TURN_MS = 200;
 type Message =
   | { readonly batch: Batch; readonly place: string }
   | { readonly state: StreamState; readonly place: string }
+  | { readonly heartbeat: true }
   | { readonly joined: true };
 
 /** Reads lines of a flood: all of them where they are few, else the newest. */
@@ -47,7 +51,7 @@ function readLines(lines: readonly string[]): Batch {
 
 const NDJSON = { Accept: "application/x-ndjson" };
 
-/** The complete lines of an answer, as many at a time as have come. */
+/** The complete lines of an answer, as many at a time as have come. None: a heartbeat, or a part of a line. */
 async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
   const reader = (body as ReadableStream<BufferSource>).pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
@@ -71,23 +75,46 @@ export async function readPastEvents(path: string, most: number, signal: AbortSi
   return events.slice(0, most);
 }
 
-class Stream {
+/** Asking again would not help. */
+const isRefusal = (why: unknown) => why instanceof Problem && [400, 401, 403, 404].includes(why.status);
+
+class Stream implements Source {
   private readonly listeners = new Set<Listener>();
+  private readonly name: string;
   private readonly tabs: BroadcastChannel;
   private readonly end = new AbortController();
+  private turn = new AbortController(); // of waiting for the lock, and of reading
   private place = "end";
   private reads = false;
   private state: StreamState = "connecting";
+  private heardAt = Date.now();
+  private silences = 0; // connections in a row that were given up without a sign of life
 
   constructor(private readonly path: string) {
-    const name = `crema ${prefix}${path}`;
-    this.tabs = new BroadcastChannel(name);
+    this.name = `crema ${prefix}${path}`;
+    this.tabs = new BroadcastChannel(this.name);
     this.tabs.onmessage = ({ data }: MessageEvent<Message>) => this.hear(data);
     this.tabs.postMessage({ joined: true } satisfies Message);
-    const signal = this.end.signal;
-    const readAlways = () => this.readAlways(signal);
-    if (navigator.locks) navigator.locks.request(name, { signal }, readAlways).catch(() => undefined);
-    else void readAlways();
+    addSource(this, this.end.signal);
+    this.read();
+  }
+
+  // What a refused stream would tell is read once a heartbeat instead (reading.ts).
+  isCurrent(): boolean {
+    return this.state !== "lost";
+  }
+
+  tick(): void {
+    if (this.state === "refused" || Date.now() - this.heardAt < CONFIRMED_FOR_MS) return;
+    ++this.silences;
+    this.hear({ state: "lost", place: this.place });
+    this.read({ steal: true });
+  }
+
+  /** With the rights of whoever is signed in now. */
+  reopen(): void {
+    this.hear({ state: "connecting", place: this.place });
+    this.read({ steal: true });
   }
 
   add(listener: Listener): void {
@@ -100,6 +127,7 @@ class Stream {
     this.listeners.delete(listener);
     if (this.listeners.size > 0) return false;
     this.end.abort();
+    this.turn.abort();
     this.tabs.close();
     return true;
   }
@@ -119,28 +147,43 @@ class Stream {
       if (this.reads) this.tabs.postMessage({ state: this.state, place: this.place } satisfies Message);
       return;
     }
+    this.heardAt = Date.now();
+    if (!("state" in message)) this.silences = 0;
+    if ("heartbeat" in message) return;
     this.place = message.place;
     if ("batch" in message) {
       for (const listener of this.listeners) listener.onBatch(message.batch);
     } else if (message.state !== this.state) {
       this.state = message.state;
       for (const listener of this.listeners) listener.onState?.(message.state);
+      updateFreshness();
     }
   }
 
+  /** Ends the present connection, and reads as soon as this tab has the lock. */
+  private read({ steal = false } = {}): void {
+    this.turn.abort();
+    this.turn = new AbortController();
+    this.reads = false;
+    const { signal } = this.turn;
+    const readAlways = () => this.readAlways(signal);
+    const locks = globalThis.navigator?.locks;
+    if (!locks) return void readAlways();
+    // Where another tab has taken the lock, this one waits for it again.
+    locks.request(this.name, steal ? { steal } : { signal }, readAlways).catch(why => {
+      if (!signal.aborted && why.name === "AbortError") this.read();
+    });
+  }
+
   private async readAlways(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
     this.reads = true;
     for (let waitMs = 250; !signal.aborted; waitMs = Math.min(waitMs * 2, 4000)) {
-      try {
-        await this.readOnce(signal);
-        waitMs = 250;
-      } catch (why) {
-        if (signal.aborted) return;
-        const refused = why instanceof Problem && !why.isOfTheWay;
-        if (refused && why.status === 410)
-          this.place = "end"; // other data: what was seen is of no use
-        else if (refused) return this.tellState("refused");
-      }
+      const why = await this.readOnce(signal).catch((failure: unknown) => failure);
+      if (signal.aborted) return;
+      if (isRefusal(why)) return this.tellState("refused");
+      if (why === undefined) waitMs = 250;
+      if (why instanceof Problem && why.status === 410) this.place = "end"; // other data: what was seen is of no use
       this.tellState("lost");
       await sleep(waitMs);
     }
@@ -152,25 +195,35 @@ class Stream {
     const answer = await ask(path, { headers: NDJSON, signal, cache: "no-store" });
     const history = answer.headers.get("Crema-History");
     this.place = answer.headers.get("Crema-From") ?? this.place;
-    this.tellState("open");
+    if (this.silences < 2) this.tellState("open"); // a proxy may pass the head on, and hold back the rest
     const waiting: string[] = [];
+    let turn: ReturnType<typeof setTimeout> | undefined;
     const tellWaiting = () => {
+      turn = undefined;
       const batch = readLines(waiting.splice(0));
       const last = batch.events.at(-1);
-      if (last) this.tell({ batch, place: `${history}-${last.offset + 1}` });
+      this.tell(last ? { batch, place: `${history}-${last.offset + 1}` } : { heartbeat: true });
     };
-    // A turn ends at its time, not with each piece: pages are drawn a few times a second, however much happens.
-    const turns = setInterval(tellWaiting, TURN_MS);
     try {
-      for await (const lines of linesOf(answer)) waiting.push(...lines);
+      for await (const lines of linesOf(answer)) {
+        this.heardAt = Date.now();
+        if (this.state !== "open") this.tellState("open");
+        waiting.push(...lines);
+        // Pages are drawn a few times a second, however much happens. No interval: in a hidden tab, it may run only once a minute.
+        turn ??= setTimeout(tellWaiting, TURN_MS);
+      }
     } finally {
-      clearInterval(turns);
-      tellWaiting();
+      clearTimeout(turn);
+      if (!signal.aborted) tellWaiting();
     }
   }
 }
 
 const streams = new Map<string, Stream>();
+
+signIns.subscribe(() => {
+  for (const stream of streams.values()) stream.reopen();
+});
 
 /** Listens to a stream from now on: "/events?context=drink", "/orders/1/events". Returns what ends it. */
 export function follow(path: string, listener: Listener): () => void {

@@ -34,6 +34,9 @@ async function problemOf(answer: Response): Promise<Problem> {
  */
 export const managementToken = signal("");
 
+/** How many requests the node has refused with 401: the sign-in may have expired. */
+export const unauthorized = signal(0);
+
 const isManagement = (path: string) => path.startsWith("/actuator/") && managementToken.peek() !== "";
 
 /** Sends one request. Throws a Problem for everything but success; status 0: nobody answered. */
@@ -47,6 +50,7 @@ export async function ask(path: string, init: RequestInit = {}): Promise<Respons
     if (init.signal?.aborted) throw why;
     throw new Problem(0, "");
   }
+  if (answer.status === 401 && path !== "/session") unauthorized.value = unauthorized.peek() + 1;
   if (!answer.ok) throw await problemOf(answer);
   return answer;
 }

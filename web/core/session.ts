@@ -1,8 +1,8 @@
 // Who the reader is, where the node asks. The node decides what he may do; pages only leave out what would be refused.
 
-import { signal } from "@preact/signals";
+import { batch, signal } from "@preact/signals";
 import { forgetIntents } from "./intents";
-import { read, request, sleep } from "./node";
+import { read, request, sleep, unauthorized } from "./node";
 import type { components } from "./schema";
 import { prefix } from "./site";
 
@@ -10,38 +10,71 @@ type Session = components["schemas"]["session"];
 
 const tabs = () => new BroadcastChannel(`crema ${prefix} session`);
 
+/** After a sign-in has expired, this is still who it was: the page stays as it is until the reader has signed in again. */
 export const session = signal<Session | undefined>(undefined);
 
-async function loadSession(): Promise<void> {
-  session.value = await read<Session>("/session");
+/** Set while nobody is signed in where the node asks: what it offers for signing in. */
+export const signInNeeded = signal<Session | undefined>(undefined);
+
+/** Grows whenever somebody has signed in, also the same person again. */
+export const signIns = signal(0);
+
+/** Equal for two tokens of one person with the same rights. */
+export const identityOf = (one: Session | undefined) => JSON.stringify([one?.asks, one?.name, one?.roles, one?.own]);
+
+let changes = 0; // an answer that was asked for before a sign-in or sign-out is out of date
+
+function take(next: Session, hasSignedOut = false): void {
+  const before = session.peek();
+  const isNobody = next.asks && !next.signedIn;
+  const isOther = identityOf(next) !== identityOf(before);
+  batch(() => {
+    if (!isNobody && before && (isOther || signInNeeded.peek())) signIns.value = signIns.peek() + 1;
+    signInNeeded.value = isNobody ? next : undefined;
+    if (!isOther || (isNobody && before?.signedIn && !hasSignedOut)) return;
+    if (before?.signedIn) forgetIntents(); // nobody sends what another person has asked for
+    session.value = next;
+  });
+}
+
+function change(next: Session, hasSignedOut = false): void {
+  ++changes;
+  take(next, hasSignedOut);
+}
+
+export async function loadSession(): Promise<Session> {
+  const before = changes;
+  const answer = await read<Session>("/session");
+  if (before === changes) take(answer);
+  return answer;
 }
 
 /** Asks until the node answers. */
 export async function awaitSession(): Promise<void> {
-  for (;;) {
-    try {
-      return await loadSession();
-    } catch {
-      await sleep(1000);
-    }
-  }
+  while (!(await loadSession().catch(() => undefined))) await sleep(1000);
 }
 
 export async function signInWithToken(token: string): Promise<void> {
-  session.value = await request<Session>("POST", "/session", { body: { token } });
-  tabs().postMessage("changed");
+  const next = await request<Session>("POST", "/session", { body: { token } });
+  change(next);
+  tabs().postMessage(next);
 }
 
 export async function signOut(): Promise<void> {
   await request("DELETE", "/session");
-  forgetIntents();
-  await loadSession();
-  tabs().postMessage("changed");
+  const next = await read<Session>("/session");
+  change(next, true);
+  tabs().postMessage(next);
 }
 
-/** Tabs sign in and out together. */
-export function shareSession(): void {
-  tabs().onmessage = () => void awaitSession();
+/** Tabs sign in and out together, and a request that is refused with 401 makes the page ask who is signed in. */
+export function watchSession(): void {
+  tabs().onmessage = ({ data }: MessageEvent<Session>) => change(data, !data.signedIn);
+  unauthorized.subscribe(() => {
+    if (session.peek()?.asks && !signInNeeded.peek()) loadSession().catch(() => undefined); // the frame asks again
+  });
+  // A sign-in at the issuer ends with a page that is loaded anew, in any tab.
+  void awaitSession().then(() => session.peek()?.signedIn && tabs().postMessage(session.peek()));
 }
 
 /** Whether a page for one of these roles is worth showing. Managers may do everything with the data, operators everything with the node. */

@@ -13,3 +13,6 @@ export const nodeCurrency = written.currency ?? "";
 
 /** Days and months begin when they do where the shop is, wherever the reader is. */
 export const shopZone = written.timeZone || "UTC";
+
+/** The setting http.sseHeartbeatMs. */
+export const heartbeatMs = Number(written.heartbeatMs || 15_000);

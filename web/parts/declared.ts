@@ -6,7 +6,7 @@ import { type Loaded, useLoaded } from "../core/live";
 const read = new WeakMap<Document, Declaration>();
 
 export function useDeclaration(): Loaded<Declaration> {
-  const [document] = useLoaded<Document>("/openapi.json");
+  const [document] = useLoaded<Document>("/openapi.json", { isConstant: true });
   const { data, problem, loading } = document.value;
   if (!data) return { data: undefined, problem, loading };
   const declaration = read.get(data) ?? readDeclaration(data);

@@ -1,12 +1,12 @@
-// What stands around every page: the menu, who is signed in, language and colours, and whether the node is there.
+// What stands around every page: the menu, who is signed in, language and colours, and whether the page is current.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { StreamState } from "../core/events";
-import { useEvents } from "../core/live";
+import { isOutOfDate } from "../core/freshness";
+import { useLoaded } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
-import { session, signOut } from "../core/session";
+import { hasRole, loadSession, session, signInNeeded, signOut } from "../core/session";
 import { findPage, isListed, type Page } from "../pages";
 import { Act } from "./act";
 import { Notices } from "./notices";
@@ -66,15 +66,12 @@ function Choices() {
   );
 }
 
-// Who may not read the whole stream is told by the page that he looks at.
-function ConnectionLost() {
-  const [state, setState] = useState<StreamState>("connecting");
-  useEvents("/events", () => undefined, setState);
-  return state === "lost" ? (
-    <p class="lost" role="status">
-      {say("lost")}
-    </p>
-  ) : null;
+// The frame has a source of its own, so that a page without data also learns that the node is gone or the sign-in has expired.
+function OutOfDate() {
+  const isSignedIn = !signInNeeded.value;
+  const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
+  useLoaded(session.value && "/session", { read: loadSession, ...after });
+  return <div role="status">{isOutOfDate.value && isSignedIn && <p class="lost">{say("lost")}</p>}</div>;
 }
 
 export function Frame({ menus, children }: { menus: readonly Menu[]; children: ComponentChildren }) {
@@ -101,7 +98,7 @@ export function Frame({ menus, children }: { menus: readonly Menu[]; children: C
         ))}
       </nav>
       <main id="content" tabIndex={-1}>
-        <ConnectionLost />
+        <OutOfDate />
         {children}
       </main>
       <Notices />

@@ -1,4 +1,4 @@
-// Long lists, newest rows first: the newest page is kept up to date, older pages are read as somebody scrolls down to them.
+// Long lists, newest rows first: the newest page is kept up to date, older pages are first read as somebody scrolls down to them.
 // Also a person's own rows, and rows as cards.
 
 import { type Signal, signal } from "@preact/signals";
@@ -60,6 +60,22 @@ export function useRows<T extends Numbered>(path: string | undefined, options: O
     known.value = withNewest(known.peek(), rows, ahead.current);
     if (rows.length < PAGE_SIZE) oldest.value = rows.at(-1)?.id;
   }, [data, known, oldest]);
+
+  // Rows below the newest page change, too, but seldom: they are read once a heartbeat.
+  const readOlder = async (all: string, end: AbortSignal) => {
+    const older = new Set(
+      known
+        .peek()
+        .slice(PAGE_SIZE)
+        .map(({ id }) => id),
+    );
+    const now = new Map<number, T>();
+    for (let page = 0; page * PAGE_SIZE < known.peek().length; ++page)
+      for (const row of rowsOf<T>(await read(`${all}&page=${page}`, end))) now.set(row.id, row);
+    known.value = known.peek().flatMap(row => (older.has(row.id) ? (now.get(row.id) ?? []) : row));
+    return true;
+  };
+  useLoaded(known.value.length > PAGE_SIZE ? pages : undefined, { read: readOlder });
 
   const readMore = async () => {
     const before = known.peek();

@@ -54,8 +54,8 @@ export const say = texts({
   copy: ["Copy", "복사"],
   copied: ["Copied", "복사됨"],
   lost: [
-    "Connection lost. It comes back by itself, and nothing is missed.",
-    "연결이 끊어졌습니다. 자동으로 다시 연결되며, 놓치는 것은 없습니다.",
+    "Connection lost: this page is not up to date. It keeps trying.",
+    "연결이 끊어져 이 페이지는 최신 상태가 아닙니다. 계속 다시 시도합니다.",
   ],
   signOut: ["Sign out", "로그아웃"],
   language: ["한국어", "English"],

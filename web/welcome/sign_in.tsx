@@ -1,8 +1,8 @@
-// Shown where the node asks who one is, and nobody has signed in: by the OpenID provider, or with a token.
+// Shown where the node asks who one is, and nobody is signed in: by the OpenID provider, or with a token.
 
 import { Problem } from "../core/node";
 import { place } from "../core/router";
-import { session, signInWithToken } from "../core/session";
+import { session, signInNeeded, signInWithToken } from "../core/session";
 import { prefix } from "../core/site";
 import { Form, type Values } from "../parts/form";
 import { say } from "./texts";
@@ -26,11 +26,12 @@ export function SignIn() {
   const wasRefused = query.get("signIn") === "refused";
   query.delete("signIn");
   const here = `/ui/${path}${query.size > 0 ? `?${query}` : ""}`;
-  const hasIssuer = session.value?.issuer === true;
+  const hasIssuer = signInNeeded.value?.issuer === true;
+  const hasExpired = session.value?.signedIn === true;
   return (
     <div class="sign-in card">
-      <h1>{say("signIn")}</h1>
-      <p>{say("signInWhy")}</p>
+      <h1>{say(hasExpired ? "expired" : "signIn")}</h1>
+      <p role={hasExpired ? "alert" : undefined}>{say(hasExpired ? "expiredWhy" : "signInWhy")}</p>
       {wasRefused && (
         <p class="bad" role="alert">
           {say("signInRefused")}

@@ -69,6 +69,11 @@ export const say = texts({
 
   signIn: ["Who are you?", "누구신가요?"],
   signInWhy: ["This node shows each person what is theirs.", "이 노드는 각자에게 자신의 정보만 보여 줍니다."],
+  expired: ["Your sign-in has expired", "로그인이 만료되었습니다"],
+  expiredWhy: [
+    "This page gets no new data. Sign in again to go on.",
+    "이 페이지는 새 데이터를 받지 못합니다. 계속하려면 다시 로그인하세요.",
+  ],
   signInRefused: [
     "You are not signed in: it took longer than ten minutes, or you may not enter. Try again.",
     "로그인하지 못했습니다. 10분이 넘게 걸렸거나 들어올 권한이 없습니다. 다시 시도하세요.",

@@ -27,7 +27,7 @@ interface ContentProps {
 function Content({ id, newest, foodName }: ContentProps) {
   const known = newest?.find(({ orderid }) => orderid === id);
   const isOlder = newest !== undefined && !known && id < (newest.at(-1)?.orderid ?? 0);
-  const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined);
+  const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined, { isConstant: true }); // food and quantity are;
   const order = known ?? alone.value.data;
   return <small>{order && `${foodName(order.foodcatlogid)} × ${order.qty}`}</small>;
 }

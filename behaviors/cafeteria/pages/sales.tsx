@@ -26,7 +26,7 @@ type Sums = Readonly<Record<string, number>>;
 
 const MONTHS = 12;
 
-/** A customer may not read the shop's events: he sees what there was when he came. */
+/** A customer may not read the shop's events. */
 const follow = (when: (event: NodeEvent) => boolean): Pick<Options, "after"> =>
   hasRole("manager") ? { after: { when } } : {};
 

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Collection, FieldType } from "../../core/declaration";
 import { number } from "../../core/format";
-import { throttled, useEvents } from "../../core/live";
+import { useLoaded } from "../../core/live";
 import { asProblem, type Problem, read, withQuery } from "../../core/node";
 import { href, place, setQuery } from "../../core/router";
 import { type AnyRow, type Paged, rowsOf } from "../../core/rows";
@@ -43,9 +43,9 @@ export class RowPages {
   }
 
   /** Reads what is in view again. The rest is old: it is forgotten, and read when somebody scrolls there. */
-  refresh(): void {
+  async refresh(): Promise<void> {
     for (const page of [...this.pages.keys()]) if (!this.wanted.includes(page)) this.pages.delete(page);
-    for (const page of this.wanted) void this.load(page);
+    await Promise.all(this.wanted.map(page => this.load(page)));
   }
 
   /** Nobody looks any more. */
@@ -97,7 +97,6 @@ const ROW_PX = 36; // as data.css has it
 const AHEAD = 8; // rows that are drawn beyond what is seen
 const LISTED_MOST = 400_000; // browsers draw no higher element
 const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
-const REFRESH_MS = 1000;
 const NEWEST_FIRST = "id,desc";
 
 const widths = { text: 11, phone: 9, number: 7, date: 8, time: 9, choice: 10, yesNo: 5 };
@@ -167,22 +166,19 @@ export function RowList({ collection, path, empty }: Props) {
   };
 
   // Rows do not move under somebody who has scrolled down: he is told that there are new ones.
-  const catchUp = useRef<() => void>(() => undefined);
-  catchUp.current = () => {
-    if (view.first === 0) return pages.refresh();
-    read<Partial<Paged>>(`${listed}&size=1`).then(
-      ({ page }) => page && setFresh(Math.max(0, page.totalElements - (pages.total.peek() ?? 0))),
-      () => undefined,
-    );
+  const catchUp = async (newest: string, end: AbortSignal) => {
+    const total = view.first > 0 ? (await read<Partial<Paged>>(newest, end)).page?.totalElements : undefined;
+    const more = Math.max(0, (total ?? 0) - (pages.total.peek() ?? 0));
+    setFresh(more);
+    if (more === 0) await pages.refresh();
+    return true;
   };
-  const refreshes = useMemo(() => throttled(() => catchUp.current(), REFRESH_MS), []);
-  useEffect(() => refreshes.end, [refreshes]);
-  useEvents("/events", refreshes.call, state => state === "open" && refreshes.call());
+  useLoaded(`${listed}&size=1`, { read: catchUp, after: {} });
 
   const toTop = () => {
     setFresh(0);
     box.current?.scrollTo(0, 0);
-    pages.refresh();
+    void pages.refresh();
   };
 
   void pages.turn.value; // drawn again with each page

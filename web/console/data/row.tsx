@@ -1,9 +1,9 @@
 // One row: what it is now, what can be done with it, and what happened to it.
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Collection, Command } from "../../core/declaration";
-import type { NodeEvent } from "../../core/events";
-import { useEvents, useLoaded, usePastEvents } from "../../core/live";
+import { type NodeEvent, readPastEvents } from "../../core/events";
+import { useLoaded } from "../../core/live";
 import { request } from "../../core/node";
 import { go, href } from "../../core/router";
 import { create } from "../../core/rows";
@@ -36,13 +36,16 @@ const shown = (value: unknown) => (value === null || value === undefined ? "–"
 
 /** The events of a row, each with what it changed. */
 function History({ path, turn }: { path: string; turn: number }) {
-  const [seen, setSeen] = useState(0);
-  const { data, problem, loading } = usePastEvents(`${path}/events`, SHOWN, turn + seen);
-  const last = data?.at(-1);
-  useEvents("/events", ({ events, skipped }) => {
-    const isOurs = ({ context, id }: NodeEvent) => context === last?.context && id === last.id;
-    if (last && (skipped > 0 || events.some(isOurs))) setSeen(seen + 1);
+  const isOurs = ({ context, id }: NodeEvent): boolean => context === last?.context && id === last.id;
+  const [history, again] = useLoaded<readonly NodeEvent[]>(`${path}/events`, {
+    read: (from, end) => readPastEvents(from, SHOWN, end),
+    after: { when: isOurs },
   });
+  useEffect(() => {
+    if (turn > 0) again();
+  }, [turn]);
+  const { data, problem, loading } = history.value;
+  const last = data?.at(-1);
   if (loading) return <Loading />;
   if (!data) return problem && problem.status !== 404 ? <Failure problem={problem} /> : null;
   return (

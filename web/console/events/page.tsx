@@ -227,7 +227,8 @@ function Stream({ filters }: { filters: string }) {
         <button type="button" class="main" onClick={() => pause(!events.isPaused)}>
           {events.isPaused ? (missed > 0 ? say("goOnNew", { count: number(missed) }) : say("goOn")) : say("pause")}
         </button>
-        <Badge tone={events.isPaused ? "busy" : "good"}>{say(events.isPaused ? "paused" : "live")}</Badge>
+        {events.isPaused && <Badge tone="busy">{say("paused")}</Badge>}
+        {!events.isPaused && state === "open" && <Badge tone="good">{say("live")}</Badge>}
         <span>{say("rate", { count: number(perSecond, perSecond < 10 ? 1 : 0) })}</span>
         {isSample && <span class="busy">{say("sample")}</span>}
       </p>

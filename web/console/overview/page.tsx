@@ -4,6 +4,7 @@ import type { Signal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { duration, number } from "../../core/format";
 import { type Loaded, useLoaded } from "../../core/live";
+import { asProblem, read } from "../../core/node";
 import { href, place, setQuery } from "../../core/router";
 import { Chart, type Line } from "../../parts/chart";
 import { Failure, Loading, Shown } from "../../parts/shown";
@@ -131,16 +132,23 @@ function Wrongs({ all }: { all: readonly Wrong[] }) {
   );
 }
 
+// A node that is DOWN says so with a 503. That is an answer, and no failure to read.
+const readHealth = (path: string, end: AbortSignal) =>
+  read<Health>(path, end).catch(why => {
+    const health = asProblem(why).answer as Health | undefined;
+    if (typeof health?.status !== "string") throw why;
+    return health;
+  });
+
 function State() {
-  const [health] = useLoaded<Health>("/actuator/health", { everyMs: LOOK_MS });
+  const [health] = useLoaded("/actuator/health", { read: readHealth, everyMs: LOOK_MS });
   const [contexts] = useLoaded<readonly ContextState[]>("/actuator/contexts", { everyMs: LOOK_MS });
   const [bulkheads] = useLoaded<Bulkheads>("/actuator/circuitbreakers", { everyMs: LOOK_MS });
   const [books] = useLoaded<CountedBooks>("/actuator/books", { everyMs: LOOK_MS });
   const { data, problem, loading } = health.value;
   if (loading || contexts.value.loading || bulkheads.value.loading || books.value.loading) return <Loading />;
-  const isDown = problem?.status === 503 && problem.answer !== undefined;
   const wrong = problemsOf({
-    health: isDown ? (problem.answer as Health) : data,
+    health: data,
     contexts: contexts.value.data,
     bulkheads: bulkheads.value.data,
     books: books.value.data,
@@ -150,7 +158,7 @@ function State() {
     <>
       {wrong.length > 0 && <Wrongs all={wrong} />}
       {wrong.length === 0 && !problem && !unseen && <Verdict tone="good" text={say("well")} />}
-      {problem && !isDown && <Verdict tone="busy" text={say("away")} />}
+      {problem && <Verdict tone="busy" text={say("away")} />}
       {unseen && <Failure problem={unseen} />}
     </>
   );

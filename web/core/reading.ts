@@ -1,0 +1,95 @@
+// Something that is read from the node and kept current: after events where a stream tells of them, otherwise once a heartbeat.
+
+import type { Signal } from "@preact/signals";
+import { addSource, CONFIRMED_FOR_MS, isHidden, type Source, updateFreshness } from "./freshness";
+import { asProblem, type Problem } from "./problem";
+import { heartbeatMs } from "./site";
+import { throttled } from "./throttled";
+
+export interface Loaded<T> {
+  readonly data: T | undefined;
+  readonly problem: Problem | undefined;
+  /** The first answer has not come yet. */
+  readonly loading: boolean;
+}
+
+export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loading: true };
+
+const AT_MOST_EVERY_MS = 400; // however many events come
+const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so they are read once more
+
+/** It says nothing about the data, unlike "not found" or "forbidden". */
+const isFailure = ({ status, isOfTheWay }: Problem) => isOfTheWay || status === 429 || status >= 500;
+
+export class Reading<T> implements Source {
+  private readonly reads = throttled(() => void this.load(), AT_MOST_EVERY_MS);
+  private asked = 0;
+  private answered = 0;
+  private askedAt = Date.now();
+  private confirmedAt = Date.now();
+  private hasChanged = false; // since the last read by the clock, which is for views that lag further
+  private retry: ReturnType<typeof setTimeout> | undefined;
+  private late: ReturnType<typeof setTimeout> | undefined;
+
+  /** `isFollowed`: changed() is called for every change at present. While a read fails, what was read before stays in `shown`. */
+  constructor(
+    private readonly shown: Signal<Loaded<T>>,
+    private readonly read: (end: AbortSignal) => Promise<T>,
+    private readonly isFollowed: () => boolean,
+    private readonly end: AbortSignal,
+  ) {
+    end.addEventListener("abort", () => {
+      this.reads.end();
+      clearTimeout(this.retry);
+      clearTimeout(this.late);
+    });
+    addSource(this, end);
+    this.again();
+  }
+
+  again(): void {
+    if (!this.end.aborted) this.reads.call();
+  }
+
+  /** Something has happened that may have changed the data. */
+  changed(): void {
+    this.hasChanged = true;
+    this.again();
+    clearTimeout(this.late);
+    this.late = setTimeout(() => this.again(), VIEWS_FOLLOW_MS);
+  }
+
+  isCurrent(): boolean {
+    const { data, problem } = this.shown.peek();
+    if (data === undefined) return true; // the page shows that it loads, or why it has nothing
+    return problem ? !isFailure(problem) : Date.now() - this.confirmedAt < CONFIRMED_FOR_MS;
+  }
+
+  tick(): void {
+    const { problem } = this.shown.peek();
+    const isRefused = problem?.status === 401 || problem?.status === 403; // until somebody signs in
+    if (this.answered < this.asked || isRefused) return;
+    const isFollowed = this.isFollowed() && !problem;
+    if (isFollowed) this.confirmedAt = Date.now();
+    if ((isFollowed && !this.hasChanged) || isHidden() || Date.now() - this.askedAt < heartbeatMs) return;
+    this.hasChanged = false;
+    this.again();
+  }
+
+  private async load(): Promise<void> {
+    const turn = ++this.asked;
+    const askedAt = Date.now();
+    this.askedAt = askedAt;
+    const next = await this.read(this.end).then(
+      data => ({ data, problem: undefined, loading: false }),
+      why => ({ data: this.shown.peek().data, problem: asProblem(why), loading: false }),
+    );
+    if (turn < this.answered || this.end.aborted) return; // a later question was answered first
+    this.answered = turn;
+    this.confirmedAt = askedAt;
+    this.shown.value = next;
+    updateFreshness();
+    clearTimeout(this.retry);
+    if (next.problem?.isOfTheWay) this.retry = setTimeout(() => this.again(), next.problem.retryAfterMs ?? 1000);
+  }
+}

@@ -1,0 +1,20 @@
+/** Calls `run` now, and after further calls at most every so often; the last call always counts. */
+export function throttled(run: () => void, everyMs: number): { call(): void; end(): void } {
+  let waits: ReturnType<typeof setTimeout> | undefined;
+  let wanted = false;
+  const call = () => {
+    if (waits !== undefined) {
+      wanted = true;
+      return;
+    }
+    run();
+    waits = setTimeout(() => {
+      waits = undefined;
+      if (wanted) {
+        wanted = false;
+        call();
+      }
+    }, everyMs);
+  };
+  return { call, end: () => clearTimeout(waits) };
+}

@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { signal } from "@preact/signals";
+import { follow, type StreamState } from "../core/events";
+import { isOutOfDate, tickSources } from "../core/freshness";
+import { Problem, read } from "../core/node";
+import { LOADING, type Loaded, Reading } from "../core/reading";
+import { loadSession, session, signInNeeded, signIns, signInWithToken } from "../core/session";
+import { heartbeatMs } from "../core/site";
+import { answering, refusal } from "./fake_node";
+
+async function until(holds: () => boolean): Promise<void> {
+  for (const deadline = performance.now() + 10_000; !holds(); await new Promise(resolve => setTimeout(resolve, 5)))
+    assert.ok(performance.now() < deadline, `never: ${holds}`);
+}
+
+/** Returns what lets so many heartbeats pass. */
+function clockOf(t: TestContext): (heartbeats: number) => void {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  return heartbeats => {
+    now += heartbeats * heartbeatMs;
+    tickSources();
+  };
+}
+
+/** Each request gets a head with this status, and then only what the test sends. */
+function streaming(status = 200) {
+  const node = { status, asked: [] as string[], send: (_: string) => {} };
+  globalThis.fetch = async (path, init) => {
+    node.asked.push(String(path));
+    if (node.status !== 200) return new Response("{}", { status: node.status });
+    const start = (body: ReadableStreamDefaultController) => {
+      node.send = text => body.enqueue(new TextEncoder().encode(text));
+      init?.signal?.addEventListener("abort", () => body.error(init.signal?.reason));
+    };
+    return new Response(new ReadableStream({ start }), { headers: { "Crema-From": "h-7" } });
+  };
+  return node;
+}
+
+function following(t: TestContext): StreamState[] {
+  const states: StreamState[] = [];
+  t.after(follow("/events", { onBatch: () => undefined, onState: state => states.push(state) }));
+  return states;
+}
+
+function reading(t: TestContext, answer: () => Promise<number>, isFollowed = false) {
+  const end = new AbortController();
+  t.after(() => end.abort());
+  const shown = signal<Loaded<number>>(LOADING);
+  return { shown, it: new Reading(shown, answer, () => isFollowed, end.signal) };
+}
+
+test("a silent stream is opened anew at its place; if it stays silent, the page says so until a heartbeat comes", async t => {
+  const pass = clockOf(t);
+  const node = streaming();
+  const states = following(t);
+  await until(() => states.at(-1) === "open");
+  pass(1);
+  assert.equal(isOutOfDate.value, false);
+  pass(0.75);
+  assert.equal(isOutOfDate.value, true);
+  await until(() => states.at(-1) === "open");
+  assert.equal(node.asked[1], "/events?follow=true&from=h-7");
+  pass(1.75);
+  await until(() => node.asked.length === 3);
+  await new Promise(resolve => setImmediate(resolve));
+  assert.equal(isOutOfDate.value, true);
+  node.send("\n");
+  await until(() => !isOutOfDate.value);
+  pass(1);
+  assert.equal(node.asked.length, 3);
+});
+
+test("a stream that was refused is opened again after a sign-in", async t => {
+  const node = streaming(401);
+  const states = following(t);
+  await until(() => states.at(-1) === "refused");
+  node.status = 200;
+  ++signIns.value;
+  await until(() => states.at(-1) === "open");
+});
+
+test("a stream that is rate limited is lost, and comes back by itself", async t => {
+  const node = streaming(429);
+  const states = following(t);
+  await until(() => isOutOfDate.value);
+  node.status = 200;
+  await until(() => states.at(-1) === "open");
+});
+
+test("what no stream tells of is read once a heartbeat, and is out of date while no answer comes", async t => {
+  const pass = clockOf(t);
+  let answer = Promise.resolve(1);
+  const { shown } = reading(t, () => answer);
+  await until(() => shown.value.data === 1);
+  answer = Promise.resolve(2);
+  pass(1);
+  await until(() => shown.value.data === 2);
+  answer = new Promise(() => undefined);
+  pass(1);
+  assert.equal(isOutOfDate.value, false);
+  pass(0.75);
+  assert.equal(isOutOfDate.value, true);
+});
+
+test("a failed read leaves the old data, says so, and is tried again", async t => {
+  const pass = clockOf(t);
+  let answer = async () => 1;
+  const { shown, it } = reading(t, () => answer(), true);
+  await until(() => shown.value.data === 1);
+  answer = () => Promise.reject(new Problem(429, "", undefined, undefined, "too-many-requests"));
+  it.again();
+  await until(() => isOutOfDate.value);
+  assert.equal(shown.value.data, 1);
+  answer = async () => 2;
+  pass(1);
+  await until(() => shown.value.data === 2 && !isOutOfDate.value);
+});
+
+test("an expired sign-in keeps the page's person until somebody signs in", async t => {
+  t.mock.method(BroadcastChannel.prototype, "postMessage", BroadcastChannel.prototype.close);
+  const kim = { asks: true, signedIn: true, name: "kim", roles: ["barista"] };
+  answering(
+    { status: 200, body: kim },
+    refusal(401, "unauthorized"),
+    { status: 200, body: { asks: true, signedIn: false } },
+    { status: 200, body: kim },
+  );
+  await loadSession();
+  await assert.rejects(read("/drinks"));
+  await loadSession();
+  assert.deepEqual([session.value?.name, signInNeeded.value?.signedIn], ["kim", false]);
+  const before = signIns.value;
+  await signInWithToken("ey");
+  assert.deepEqual([signInNeeded.value, signIns.value], [undefined, before + 1]);
+});
