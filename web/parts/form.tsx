@@ -1,5 +1,5 @@
-// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration.ts). The browser checks the limits first;
-// what the node refuses is shown at the field that it names.
+// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration.ts). Limits are checked first;
+// what is refused, here or by the node, is shown at its field.
 //
 // Of a row that is there already, the fields that nobody has touched follow it: their `value` may change at any time.
 
@@ -7,7 +7,9 @@ import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Limits } from "../core/declaration";
 import { type Both, Conflict, type Edit, save, type Value } from "../core/edits";
+import { number } from "../core/format";
 import { Problem } from "../core/node";
+import { parseNumber } from "../core/typed_number";
 import { useOnce } from "./act";
 import { notify, notifyFailure, reasonOf } from "./notices";
 import { say } from "./texts";
@@ -36,15 +38,38 @@ interface Props {
   readonly clears?: boolean;
 }
 
+const DECIMALS_MAX = 6; // the node keeps no more
+
+const decimalsOf = ({ step = 1 }: Limits) => (step === "any" ? DECIMALS_MAX : Math.round(-Math.log10(step)));
+
+/** The number that was typed, or what is wrong with it. */
+export function numberIn(typed: string, limits: Limits): number | string {
+  const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = limits;
+  const decimals = decimalsOf(limits);
+  const value = parseNumber(typed, decimals);
+  if (value === "tooExact") return decimals === 0 ? say("notWhole") : say("tooExact", { decimals });
+  if (value === "unclear") return say("unclear", { whole: typed.replace(",", ""), fraction: typed.replace(",", ".") });
+  if (value === "notANumber") return say("notANumber");
+  if (value < min) return say("atLeast", { min: number(min, decimals) });
+  return value > max ? say("atMost", { max: number(max, decimals) }) : value;
+}
+
+/** A phone's keypad for numbers has no minus sign. */
+const keysFor = (field: Field) => ((field.min ?? -1) < 0 ? "text" : decimalsOf(field) > 0 ? "decimal" : "numeric");
+
+/** A number that cannot be taken stands there as the reason why. */
 function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   const values: Values = {};
-  for (const { name, kind } of fields) {
+  for (const field of fields) {
+    const { name, kind } = field;
     const input = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement;
     if (kind === "yesNo") values[name] = (input as HTMLInputElement).checked;
-    else if (input.value !== "") values[name] = kind === "number" ? Number(input.value) : input.value;
+    else if (input.value !== "") values[name] = kind === "number" ? numberIn(input.value, field) : input.value;
   }
   return values;
 }
+
+const inputTypes: Partial<Record<Field["kind"], string>> = { text: "text", phone: "tel", number: "text", date: "date" };
 
 function Input({ field, id, refused }: { field: Field; id: string; refused: string | undefined }) {
   const about = refused || field.hint ? `${id}-about` : undefined;
@@ -66,7 +91,7 @@ function Input({ field, id, refused }: { field: Field; id: string; refused: stri
         ))}
       </select>
     );
-  const { min, max, step, minLength, maxLength } = field;
+  const { kind, minLength, maxLength } = field;
   if (field.kind === "yesNo")
     return <input {...common} required={false} type="checkbox" defaultChecked={field.value === true} />;
   const list = field.suggestions && `${id}-list`;
@@ -74,9 +99,10 @@ function Input({ field, id, refused }: { field: Field; id: string; refused: stri
     <>
       <input
         {...common}
-        type={(field.kind === "phone" ? "tel" : field.kind) as "text"}
+        type={inputTypes[kind] as "text"}
+        inputMode={kind === "number" ? keysFor(field) : undefined}
         defaultValue={String(field.value ?? "")}
-        {...{ min, max, step, minLength, maxLength }}
+        {...{ minLength, maxLength }}
         list={list}
         autocomplete="off"
       />
@@ -155,12 +181,14 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   const id = useId();
   const { isBusy, isReady, run } = useOnce();
   const edited = useEdited(fields);
-  const [refusal, setRefusal] = useState<Problem>();
+  const [refusal, setRefusal] = useState<{ field: string; reason: string }>();
   const [meanwhile, setMeanwhile] = useState<readonly Both[]>([]);
   const sendOnce = async (form: HTMLFormElement) => {
     const values = valuesOf(form, fields);
-    setRefusal(undefined);
+    const wrong = fields.find(({ name, kind }) => kind === "number" && typeof values[name] === "string");
+    setRefusal(wrong && { field: wrong.name, reason: String(values[wrong.name]) });
     setMeanwhile([]);
+    if (wrong) return;
     try {
       await onSend(values, edited.editsIn(values));
       edited.accept(values, valuesOf(form, fields));
@@ -169,7 +197,8 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
       if (why instanceof Conflict) {
         edited.see(why);
         setMeanwhile(why.fields);
-      } else if (why instanceof Problem && fields.some(field => field.name === why.field)) setRefusal(why);
+      } else if (why instanceof Problem && why.field && fields.some(field => field.name === why.field))
+        setRefusal({ field: why.field, reason: reasonOf(why) });
       else notifyFailure(why);
     }
   };
@@ -185,7 +214,7 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   return (
     <form ref={edited.form} onSubmit={submit} onInput={edited.onInput}>
       {fields.map(field => {
-        const refused = refusal?.field === field.name ? reasonOf(refusal) : undefined;
+        const refused = refusal?.field === field.name ? refusal.reason : undefined;
         const found = meanwhile.find(({ name }) => name === field.name);
         const inputId = `${id}-${field.name}`;
         return (

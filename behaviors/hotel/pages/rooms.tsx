@@ -5,6 +5,7 @@ import { href, place, setQuery } from "../../../web/core/router";
 import type { Numbered } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
 import type { PageProps } from "../../../web/pages";
+import { numberIn } from "../../../web/parts/form";
 import { Cards, useRows } from "../../../web/parts/lists";
 import { nameOf, OneRoom, termsOf } from "./room";
 import type { components } from "./schema";
@@ -40,23 +41,26 @@ const Offered = (room: Room) => (
   </a>
 );
 
-function UpTo({ price }: { price: string }) {
+function UpTo({ typed, wrong }: { typed: string; wrong: string | undefined }) {
   return (
     <label class="row">
       {say("upTo")}
       <input
-        type="number"
-        min={0}
-        value={price}
+        type="text"
+        inputMode="numeric"
+        value={typed}
+        aria-invalid={wrong !== undefined}
         onChange={event => setQuery({ upTo: event.currentTarget.value || undefined })}
       />
+      {wrong && <small class="refused">{wrong}</small>}
     </label>
   );
 }
 
 function AllRooms() {
   const upTo = place.value.query.get("upTo") ?? "";
-  const path = /^\d+$/.test(upTo) ? `/rooms/search/findByPriceLessThanEqual?price=${upTo}` : "/rooms";
+  const price = upTo ? numberIn(upTo, { min: 0 }) : undefined;
+  const path = typeof price === "number" ? `/rooms/search/findByPriceLessThanEqual?price=${price}` : "/rooms";
   const rooms = useRows<Room>(path, { after: anyEventOf("room") });
   const offered = { ...rooms, rows: rooms.rows.filter(({ status }) => status !== "Removed") };
   const next = !upTo && hasRole("host", "manager") && <a href={href("host")}>{say("offerOne")}</a>;
@@ -64,7 +68,7 @@ function AllRooms() {
     <>
       <h1>{say("rooms")}</h1>
       <p>
-        <UpTo price={upTo} />
+        <UpTo typed={upTo} wrong={typeof price === "string" ? price : undefined} />
       </p>
       <Cards of={offered} empty={say(upTo ? "noneSoCheap" : "noRooms")} next={next}>
         {Offered}

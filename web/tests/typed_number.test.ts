@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseNumber } from "../core/typed_number";
+
+function check(decimalsMax: number, expected: Readonly<Record<string, number | string>>): void {
+  const found = Object.keys(expected).map(typed => [typed, parseNumber(typed, decimalsMax)]);
+  assert.deepEqual(Object.fromEntries(found), expected);
+}
+
+test("a comma is a decimal mark, like a point", () => {
+  check(2, { "3,50": 3.5, "3.50": 3.5, " 3,5 ": 3.5, ",5": 0.5, "3": 3, "3.": 3, "-0,25": -0.25, "３，５０": 3.5 });
+  check(3, { "0,125": 0.125, "1.125": 1.125 });
+});
+
+test("thousands may be grouped", () => {
+  check(2, { "1,234.50": 1234.5, "1.234,50": 1234.5, "1 234,50": 1234.5, "1,234,567": 1234567, "1.234.567": 1234567 });
+  check(0, { "4,500": 4500, "4 500": 4500, "4500": 4500 });
+});
+
+test("what can be read in two ways, or in none, is refused", () => {
+  check(2, {
+    "4,500": "unclear",
+    "4.500": "tooExact",
+    "3,5,0": "notANumber",
+    "3 50": "notANumber",
+    "1e3": "notANumber",
+  });
+  check(0, { "3,50": "tooExact", "4.500": "tooExact", ",": "notANumber", "-": "notANumber", "": "notANumber" });
+});
