@@ -183,6 +183,10 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   const edited = useEdited(fields);
   const [refusal, setRefusal] = useState<{ field: string; reason: string }>();
   const [meanwhile, setMeanwhile] = useState<readonly Both[]>([]);
+  // On a phone, the field may be far above the button.
+  useLayoutEffect(() => {
+    edited.form.current?.querySelector(".refused")?.parentElement?.scrollIntoView({ block: "nearest" });
+  }, [refusal, meanwhile]);
   const sendOnce = async (form: HTMLFormElement) => {
     const values = valuesOf(form, fields);
     const wrong = fields.find(({ name, kind }) => kind === "number" && typeof values[name] === "string");

@@ -14,6 +14,7 @@ export const say = texts({
   breakfast: ["Order a toast", "토스트 주문하기"],
   preorder: ["Reserve a phone", "휴대폰 예약하기"],
 
+  made: ["Done. It has the number {id}.", "완료되었습니다. 번호는 {id}번입니다."],
   happened: ["What happened behind it", "그 뒤에서 일어난 일"],
   happenedSoon: [
     "Who told whom, and when it was safe on disk, will appear here.",

@@ -13,6 +13,7 @@ import { hasRole } from "../core/session";
 import { systemName } from "../core/site";
 import { isListed, pagesOfSystem } from "../pages";
 import { Act } from "../parts/act";
+import { notify } from "../parts/notices";
 import { Shown } from "../parts/shown";
 import { say as sayPart } from "../parts/texts";
 import { type First, firsts, mayOrder } from "./first";
@@ -179,6 +180,7 @@ function Steps({ first }: { first: First }) {
   const order = async () => {
     const made = await create(`/${first.collection}`, await first.body());
     setQuery({ order: String(made.id) });
+    notify(say("made", { id: made.id }));
   };
   const id = place.value.query.get("order");
   return (

@@ -9,6 +9,7 @@ import { Sure } from "../../../web/parts/act";
 import { Details } from "../../../web/parts/details";
 import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
 import { Me, me, setMe } from "../../../web/parts/me";
+import { notify } from "../../../web/parts/notices";
 import { Empty, Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 import { say } from "./texts";
@@ -34,6 +35,7 @@ const fieldsOf = (person?: Person): readonly Field[] => [
 async function join(values: Values): Promise<void> {
   const { id } = await create("/customers", values);
   setMe("customerid", String(id));
+  notify(say("joined", { id }));
 }
 
 const Join = () => (

@@ -6,6 +6,7 @@ import { request } from "../../../web/core/node";
 import { Sure } from "../../../web/parts/act";
 import { Details } from "../../../web/parts/details";
 import { EditForm, type Field, Form, type Values } from "../../../web/parts/form";
+import { notify } from "../../../web/parts/notices";
 import { Shown } from "../../../web/parts/shown";
 import { type Food, FoodCards } from "./foods";
 import type { components } from "./schema";
@@ -25,7 +26,10 @@ const fieldsOf = (food?: Catalog): readonly Field[] => [
   { name: "stock", label: say("stock"), ...amount, max: STOCK_MAX, step: 1, value: food?.stock },
 ];
 
-const add = (values: Values) => request("POST", "/foodCatalogs", { body: values });
+async function add(values: Values): Promise<void> {
+  await request("POST", "/foodCatalogs", { body: values });
+  notify(say("offered", { food: String(values.name), price: money(Number(values.price)) }));
+}
 
 /** The view of the foods has no versions: what is changed is read itself. */
 function Change({ path }: { path: string }) {
@@ -47,7 +51,12 @@ function Offered({ food }: { food: Food }) {
       <Details title={say("change")}>
         <Change path={path} />
       </Details>
-      <Sure keep={say("keep")} question={say("removeQuestion", { food: food.name })} onAct={remove}>
+      <Sure
+        keep={say("keep")}
+        question={say("removeQuestion", { food: food.name })}
+        onAct={remove}
+        done={say("withdrawn", { food: food.name })}
+      >
         {say("remove")}
       </Sure>
     </>

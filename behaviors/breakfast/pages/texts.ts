@@ -11,6 +11,7 @@ export const say = texts({
   order: ["Order, {sum}", "{sum} 주문하기"],
   ordered: ["{food} × {qty} is ordered and paid.", "{food} {qty}개 주문과 결제가 완료되었습니다."],
   customer: ["Customer number", "고객 번호"],
+  joined: ["Welcome. Your number is {id}.", "환영합니다. 고객 번호는 {id}번입니다."],
   newHere: ["I am new here", "처음 오셨나요?"],
   join: ["Join", "가입하기"],
   newToken: [
@@ -52,6 +53,8 @@ export const say = texts({
     "이 페이지를 연 뒤 배달이 완료된 주문이 없습니다.",
   ],
   supply: ["Supply", "메뉴 관리"],
+  offered: ["{food} is on offer, for {price}.", "{food}을(를) {price}에 등록했습니다."],
+  withdrawn: ["{food} is no longer on offer.", "{food} 판매를 종료했습니다."],
   newFood: ["New on offer", "새 메뉴"],
   noFoods: [
     "There is nothing on offer yet. Begin above.",

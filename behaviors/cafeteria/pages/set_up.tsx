@@ -60,7 +60,12 @@ function ProductRow({ product, onChanged }: { product: Product; onChanged: () =>
           {say("changePrice")}
         </button>
         <Act onAct={() => send("PATCH", { soldOut: !soldOut })}>{say(soldOut ? "sellAgain" : "markSoldOut")}</Act>
-        <Sure kind="quiet" question={say("removeIt", { name: nameOf(productName) })} onAct={() => send("DELETE")}>
+        <Sure
+          kind="quiet"
+          question={say("removeIt", { name: nameOf(productName) })}
+          onAct={() => send("DELETE")}
+          done={say("removed", { name: nameOf(productName) })}
+        >
           {say("remove")}
         </Sure>
       </span>
@@ -73,7 +78,11 @@ export default inShop(() => {
   const [menu, readMenu] = useMenu();
   const name: Field = { name: "productName", label: say("product"), kind: "text", required: true, maxLength: 100 };
   const add = async (values: Values) => {
-    await create("/products", { productName: String(values.productName).trim(), price: priceIn(values) });
+    const product = await create<Product>("/products", {
+      productName: String(values.productName).trim(),
+      price: priceIn(values),
+    });
+    notify(say("added", { name: nameOf(product.productName), price: money(product.price) }));
     readMenu();
   };
   return (

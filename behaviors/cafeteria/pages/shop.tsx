@@ -7,6 +7,7 @@ import { create } from "../../../web/core/rows";
 import { own } from "../../../web/core/session";
 import { type Field, Form, type Values } from "../../../web/parts/form";
 import { me, setMe } from "../../../web/parts/me";
+import { notify } from "../../../web/parts/notices";
 import { Quantity } from "../../../web/parts/quantity";
 import { Empty, Shown } from "../../../web/parts/shown";
 import { inShop, money, setUp } from "./in_shop";
@@ -72,6 +73,7 @@ function Counter({ menu, live }: { menu: readonly Product[]; live: LiveOrders })
     const ordered = await create<Order>("/orders", body);
     if (isShown) live.put(ordered);
     setQty(1);
+    notify(say("ordered", { id: ordered.id, name: nameOf(productName ?? ""), qty }));
   };
   return (
     <section class="card counter">

@@ -15,6 +15,7 @@ export const say = texts({
     "음료가 준비되면 여기서 알려 드려요. 번호는 이 브라우저에 저장됩니다.",
   ],
   order: ["Order and pay {amt}", "{amt} 결제하고 주문하기"],
+  ordered: ["Order #{id} is placed: {name} × {qty}.", "{id}번 주문이 접수되었어요: {name} × {qty}"],
   latest: ["Your drinks", "주문한 음료"],
   allOrders: ["All your orders", "전체 주문 보기"],
   noOrders: [
@@ -99,6 +100,8 @@ export const say = texts({
   product: ["Product", "상품"],
   price: ["Price", "가격"],
   add: ["Add to the menu", "메뉴에 추가"],
+  added: ["{name} is on the menu, for {price}.", "{name}을(를) {price}에 메뉴에 추가했습니다."],
+  removed: ["{name} is off the menu.", "{name}을(를) 메뉴에서 삭제했습니다."],
   changePrice: ["Change price", "가격 변경"],
   markSoldOut: ["Mark sold out", "품절 처리"],
   sellAgain: ["Sell again", "판매 재개"],

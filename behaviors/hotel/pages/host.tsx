@@ -7,6 +7,7 @@ import { Sure } from "../../../web/parts/act";
 import { type Field, Form, type Values } from "../../../web/parts/form";
 import { Cards, useOwnRows, useRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
+import { notify } from "../../../web/parts/notices";
 import { type Booking, BookingCard, underWay } from "./booking_card";
 import { nameOf, termsOf } from "./room";
 import type { components } from "./schema";
@@ -50,7 +51,9 @@ function RoomsOf({ host }: { host: string }) {
   const rooms = useRows<Room>(`/rooms/search/findByHostId?hostId=${host}`);
   const offer = async ({ name, price }: Values) => {
     const body = { hostId: Number(host), price, ...(name && { name }) };
-    rooms.put(await create<Room>("/rooms", body));
+    const room = await create<Room>("/rooms", body);
+    rooms.put(room);
+    notify(say("offered", { room: nameOf(room, room.id) }));
   };
   return (
     <section>

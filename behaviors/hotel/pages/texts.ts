@@ -56,6 +56,7 @@ export const say = texts({
   hostHint: ["Any number will do for a try, such as 2.", "체험할 때는 2처럼 아무 번호나 입력해도 됩니다."],
   myRooms: ["My rooms", "내 객실"],
   noOwnRooms: ["You offer no room yet.", "아직 등록한 객실이 없습니다."],
+  offered: ["{room} is on offer.", "{room} 등록을 마쳤습니다."],
   offerRoom: ["Offer a room", "객실 등록하기"],
   name: ["Name", "이름"],
   price: ["Price a night", "1박 요금"],
