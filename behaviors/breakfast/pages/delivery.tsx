@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { eventsOf, useEvents, useLoaded } from "../../../web/core/live";
 import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
+import { TitleWithBell } from "../../../web/parts/bell";
 import { Board, type Column, useBoardRows } from "../../../web/parts/board";
 import { useFoodNames } from "./foods";
 import type { components } from "./schema";
@@ -79,7 +80,7 @@ export default function Delivery() {
   ];
   return (
     <>
-      <h1>{say("delivery")}</h1>
+      <TitleWithBell title={say("delivery")} context="delivery" ordered="DeliveryOrdered" canceled="DeliveryCanceled" />
       <Board label={say("delivery")} of={deliveries} columns={columns}>
         {({ id }) => (
           <>

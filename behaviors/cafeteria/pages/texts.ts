@@ -52,9 +52,6 @@ export const say = texts({
   putBack: ["Put back", "되돌리기"],
   handOver: ["Hand over", "전달"],
   handedOver: ["Handed over", "전달 완료"],
-  bellOn: ["Bell: on", "알림음: 켜짐"],
-  bellOff: ["Bell: off", "알림음: 꺼짐"],
-  bellWaits: ["Tap anywhere once, so that the bell may ring.", "화면을 한 번 누르면 알림음이 울릴 수 있어요."],
   columns: ["Which drinks", "음료 상태"],
 
   salesOf: ["Sales of a customer", "고객별 매출"],
