@@ -2,7 +2,7 @@
 
 import pytest
 from chromium import PHONE
-from crema import run
+from crema import all_events, run
 from playwright.sync_api import expect
 
 FIRST = {  # system → what the first button says, who did something, and who can be stopped meanwhile
@@ -33,6 +33,25 @@ def test_nothing_is_lost_while_a_context_is_stopped(make_node, visit, system):
     page.get_by_role("button", name=f"Start “{stopped}” again").click()
     expect(page.get_by_text("Nothing was lost.")).to_be_visible()
     expect(actor(page, stopped)).to_contain_text("✓")
+
+
+@pytest.mark.parametrize("system, path, row", [
+    ("cafeteria", "/products", {"productName": "latte", "price": 4500}),
+    ("cafeteria", "/shops", {"currency": "KRW"}),
+    ("hotel", "/rooms", {"price": 1000, "hostId": 2}),
+    ("breakfast", "/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500}),
+])
+def test_no_sample_order_is_placed_once_the_system_is_set_up(make_node, visit, system, path, row):
+    node = make_node(system=system)
+    page = visit(node, size=PHONE, has_touch=True)
+    button = page.get_by_role("button", name=FIRST[system][0])
+    expect(button).to_be_visible()
+    assert node.post(path, json=row).ok
+    before = len(all_events(node))
+    button.tap()
+    expect(page.get_by_text("places no sample order")).to_be_visible()
+    expect(button).to_have_count(0)
+    assert len(all_events(node)) == before
 
 
 def test_a_killed_node_comes_back_with_the_order(make_node, visit):

@@ -1,17 +1,23 @@
-// What a newcomer does first in each system, with one click: the same as run.sh proposes.
+// What a newcomer does first in each system, with one click: the same as run.sh proposes. It makes real rows, so it is offered only
+// while the system is not in use.
 
 import { read } from "../core/node";
-import { type AnyRow, create, type Numbered, rowsOf } from "../core/rows";
-import { hasRole, own, session } from "../core/session";
+import { type AnyRow, create, rowsOf } from "../core/rows";
+import { session } from "../core/session";
+import { nodeCurrency } from "../core/site";
 
 export interface First {
   readonly collection: string;
   /** A context that nobody waits for: while it is stopped, orders go on. */
   readonly stops: string;
+  /** Collections that are filled when the system is set up. */
+  readonly setUp: readonly string[];
   readonly body: () => Promise<object>;
 }
 
-const ownNumber = (field: string, otherwise: number) => Number(own(field) || otherwise);
+// Rows with these names were made here.
+const SAMPLE_FOOD = "sample toast";
+const SAMPLE_CUSTOMER = "Sample customer";
 
 const day = (daysAhead: number) => new Date(Date.now() + daysAhead * 86_400_000).toISOString().slice(0, 10);
 
@@ -26,18 +32,10 @@ async function anyOf(collection: string, fits: (row: AnyRow) => boolean, made: o
   return rows.find(fits)?.id ?? (await create(`/${collection}`, made)).id;
 }
 
-/** Where a cafeteria has a menu, it takes no other order than of that. */
-export async function fromMenu(): Promise<object> {
-  type Product = Numbered & { productName: string; price: number; soldOut: boolean };
-  const menu = rowsOf<Product>(await read("/products?size=1000"));
-  const product = menu.find(({ soldOut }) => !soldOut);
-  return product ? { productName: product.productName, qty: 2, amt: 2 * product.price } : {};
-}
-
 async function toast(): Promise<object> {
-  const food = { name: "toast", stock: 100, price: 1000 };
-  const foodcaltalogid = await anyOf("foodCatalogs", row => Number(row.stock) > 0, food);
-  const customerid = ownNumber("customerid", 0) || (await anyOf("customers", () => true, { name: "Kim" }));
+  const food = { name: SAMPLE_FOOD, stock: 100, price: 1000 };
+  const foodcaltalogid = await anyOf("foodCatalogs", row => row.name === SAMPLE_FOOD && Number(row.stock) > 0, food);
+  const customerid = await anyOf("customers", row => row.name === SAMPLE_CUSTOMER, { name: SAMPLE_CUSTOMER });
   return { qty: 1, foodcaltalogid, customerid };
 }
 
@@ -45,31 +43,33 @@ export const firsts: Readonly<Record<string, First>> = {
   cafeteria: {
     collection: "orders",
     stops: "drink",
-    body: async () => ({
-      phoneNumber: own("phoneNumber") || "01012345678",
-      productName: "coffee",
-      qty: 2,
-      amt: 1000,
-      ...(await fromMenu()),
-    }),
+    setUp: ["shops", "products"],
+    body: async () => ({ phoneNumber: "01012345678", productName: "coffee", qty: 2, amt: 1000 }),
   },
   hotel: {
     collection: "books",
     stops: "alarm",
-    body: async () => ({ roomId: 1, price: 1000, ...stay(), guestId: ownNumber("guestId", 3), hostId: 4 }),
+    setUp: ["rooms"],
+    body: async () => ({ roomId: 1, price: 1000, ...stay(), guestId: 3, hostId: 4 }),
   },
   rewards: {
     collection: "missions",
     stops: "wallet",
-    body: async () => ({ customerId: ownNumber("customerId", 11), status: "Achieved" }),
+    setUp: [],
+    body: async () => ({ customerId: 11, status: "Achieved" }),
   },
-  breakfast: { collection: "orders", stops: "delivery", body: toast },
+  breakfast: { collection: "orders", stops: "delivery", setUp: ["foodCatalogs"], body: toast },
   preorder: {
     collection: "preReservations",
     stops: "receipt",
-    body: async () => ({ userId: ownNumber("userId", 1), cardNo: "1234-5678-9012-1234" }),
+    setUp: [],
+    body: async () => ({ userId: 1, cardNo: "1234-5678-9012-1234" }),
   },
 };
 
-/** Baristas and riders have nothing to order: no row is their own. */
-export const mayOrder = () => hasRole("manager") || Object.keys(session.value?.own ?? {}).length > 0;
+/** The node asks for tokens, has a currency, or has something of its own to sell. */
+export async function isInUse({ setUp }: First, end?: AbortSignal): Promise<boolean> {
+  if (session.peek()?.asks || nodeCurrency) return true;
+  const answers = await Promise.all(setUp.map(collection => read(`/${collection}`, end)));
+  return answers.flatMap(answer => rowsOf<AnyRow>(answer)).some(row => row.name !== SAMPLE_FOOD);
+}

@@ -7,6 +7,10 @@ export const say = texts({
     "Each order and each payment here is an actor: a small program with a memory of its own. What it decides is on disk before you hear of it. See for yourself.",
     "여기서는 주문과 결제 하나하나가 스스로 기억하는 작은 프로그램, 즉 액터입니다. 액터의 결정은 여러분에게 알려지기 전에 이미 디스크에 저장됩니다. 직접 확인해 보세요.",
   ],
+  inUse: [
+    "This system is set up for real orders, so this page places no sample order.",
+    "이 시스템은 실제 주문을 받도록 설정되어 있어, 이 페이지에서는 예시 주문을 하지 않습니다.",
+  ],
 
   cafeteria: ["Order a coffee", "커피 주문하기"],
   hotel: ["Book a room", "객실 예약하기"],

@@ -16,7 +16,7 @@ import { Act } from "../parts/act";
 import { notify } from "../parts/notices";
 import { Shown } from "../parts/shown";
 import { say as sayPart } from "../parts/texts";
-import { type First, firsts, mayOrder } from "./first";
+import { type First, firsts, isInUse } from "./first";
 import { Picture } from "./picture";
 import { say } from "./texts";
 import "./welcome.css";
@@ -138,26 +138,21 @@ const SOON_MS = 1000; // for what no event tells: a message to a customer
 
 const doing = systemName as "cafeteria";
 
-/** Whether the picture may still change without an event that this reader is told. */
-function isUnfinished({ steps }: Pick<Tree, "steps">, seesEvents: boolean): boolean {
-  return steps.some(
-    step =>
-      (step.state === "waiting" && (!seesEvents || step.cause === "notification")) || isUnfinished(step, seesEvents),
-  );
-}
+/** Whether the picture may still change without an event. */
+const isUnfinished = ({ steps }: Pick<Tree, "steps">): boolean =>
+  steps.some(step => (step.state === "waiting" && step.cause === "notification") || isUnfinished(step));
 
 function Happened({ path }: { path: string }) {
-  const seesEvents = hasRole("manager");
   const [open, setOpen] = useState<{ traceId?: string | undefined; isUnfinished: boolean }>({ isUnfinished: true });
   const when = (event: NodeEvent) => open.traceId === undefined || event.traceId === open.traceId;
   const [tree, reload] = useLoaded<Tree>(`${path}/trace`, {
-    ...(seesEvents && { after: { when } }),
+    after: { when },
     ...(open.isUnfinished && { everyMs: SOON_MS }),
   });
   const { data } = tree.value;
   useEffect(() => {
-    if (data) setOpen({ traceId: data.steps[0]?.traceId, isUnfinished: isUnfinished(data, seesEvents) });
-  }, [data, seesEvents]);
+    if (data) setOpen({ traceId: data.steps[0]?.traceId, isUnfinished: isUnfinished(data) });
+  }, [data]);
   return (
     <Shown of={tree} onRetry={reload}>
       {now => (
@@ -165,7 +160,7 @@ function Happened({ path }: { path: string }) {
           <Picture tree={now} />
           <p class="muted">
             {say("slowly", { time: duration(answeredMs(now)) })}{" "}
-            {hasRole("operator") && <a href={href(`console/trace/${now.aggregate}`)}>{say("moreAboutIt")}</a>}
+            <a href={href(`console/trace/${now.aggregate}`)}>{say("moreAboutIt")}</a>
           </p>
         </>
       )}
@@ -176,8 +171,9 @@ function Happened({ path }: { path: string }) {
 /** Until the customer had his answer. */
 const answeredMs = ({ steps: [root], durationMs }: Tree) => root?.committedMs ?? root?.handledMs ?? durationMs;
 
-function Steps({ first }: { first: First }) {
+function Steps({ first, onInUse }: { first: First; onInUse: () => void }) {
   const order = async () => {
+    if (await isInUse(first)) return onInUse(); // it was set up a moment ago
     const made = await create(`/${first.collection}`, await first.body());
     setQuery({ order: String(made.id) });
     notify(say("made", { id: made.id }));
@@ -194,13 +190,40 @@ function Steps({ first }: { first: First }) {
         <h2>{say("happened")}</h2>
         {id ? <Happened key={id} path={`/${first.collection}/${id}`} /> : <p class="soon">{say("happenedSoon")}</p>}
       </li>
-      {hasRole("operator") && (
-        <li>
-          <h2>{say("breakIt")}</h2>
-          <Break context={first.stops} onOrder={order} />
-        </li>
-      )}
+      <li>
+        <h2>{say("breakIt")}</h2>
+        <Break context={first.stops} onOrder={order} />
+      </li>
     </ol>
+  );
+}
+
+const Invitation = () => (
+  <>
+    <h1>{say("title")}</h1>
+    <p class="lead">{say("lead")}</p>
+  </>
+);
+
+const InUse = () => (
+  <>
+    <h1>{say("welcome")}</h1>
+    <p class="lead">{say("inUse")}</p>
+  </>
+);
+
+function Trial({ first }: { first: First }) {
+  const [inUse, readAgain] = useLoaded(`/${first.collection}`, { read: (_, end) => isInUse(first, end) });
+  const steps = (
+    <>
+      <Invitation />
+      <Steps first={first} onInUse={readAgain} />
+    </>
+  );
+  return (
+    <Shown of={inUse} onRetry={readAgain}>
+      {is => (is ? <InUse /> : steps)}
+    </Shown>
   );
 }
 
@@ -208,10 +231,8 @@ export default function Welcome() {
   const first = firsts[systemName];
   return (
     <div class="welcome">
-      <h1>{say("title")}</h1>
-      <p class="lead">{say("lead")}</p>
+      {first ? <Trial first={first} /> : <Invitation />}
       {!first && <p>{say("noFirst")}</p>}
-      {first && mayOrder() && <Steps first={first} />}
       <LookAround />
     </div>
   );

@@ -3,9 +3,8 @@
 import { signal } from "@preact/signals";
 import type { Collection, Declaration } from "../../core/declaration";
 import { ask, asProblem, changeHeaders, Problem, read, request, sleep } from "../../core/node";
-import { create, numbered } from "../../core/rows";
+import { create, type Numbered, numbered, rowsOf } from "../../core/rows";
 import { prefix } from "../../core/site";
-import { fromMenu } from "../../welcome/first";
 import type { Bulkheads, Circuit, ClusterState, ContextState, CountedBooks, Fault, Spans } from "../answers";
 import { ofShard, shardsOf } from "../shards";
 
@@ -106,6 +105,14 @@ export interface Subject {
 }
 
 const ENOUGH = 100_000;
+
+/** Where a cafeteria has a menu, it takes no other order than of that. */
+async function fromMenu(): Promise<object> {
+  type Product = Numbered & { productName: string; price: number; soldOut: boolean };
+  const menu = rowsOf<Product>(await read("/products?size=1000"));
+  const product = menu.find(({ soldOut }) => !soldOut);
+  return product ? { productName: product.productName, qty: 2, amt: 2 * product.price } : {};
+}
 
 export const subjects: Readonly<Record<string, Subject>> = {
   cafeteria: { orders: "orders", partner: "payment", later: "drink", offered: fromMenu },
