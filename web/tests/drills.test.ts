@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { PutBack } from "../console/drills/lab";
+import { Checks, drills } from "../console/drills/drills";
+import { type Facts, nothingYet, PutBack } from "../console/drills/lab";
 import { endsTheNode, fieldsOf, groups, kinds, targetsOf } from "../console/faults/kinds";
 
 const parts = {
@@ -20,6 +21,24 @@ test("every kind of fault strikes something that is there", () => {
     }
   assert.deepEqual(targetsOf(kind("link", "drop"), parts), ["order->payment", "payment->order"]);
   assert.deepEqual(targetsOf(kind("actor", "stall"), parts), ["customercenter/projector"]);
+});
+
+test("a drill shows the value that it checked beside each tick, and not the last one", () => {
+  const shown = (name: string, ...seen: Partial<Facts>[]) => {
+    const { expects } = drills.find(drill => drill.name === name) ?? assert.fail();
+    const checks = new Checks(expects);
+    let facts = nothingYet;
+    for (const more of seen) {
+      facts = { ...facts, ...more };
+      checks.note(facts);
+    }
+    return expects.map(one => Object.values(checks.of(one, facts, true)).join(": "));
+  };
+  const [opens, , closes] = shown("slow", { circuit: "OPEN", wasOpen: true }, { circuit: "CLOSED" });
+  assert.deepEqual([opens, closes], ["yes: circuit OPEN", "yes: circuit CLOSED"]);
+  assert.equal(shown("slow", { circuit: "CLOSED" })[0], "no: circuit CLOSED");
+  const [down, , up] = shown("zombie", { isAlive: false }, { isAlive: true, isHealed: true });
+  assert.deepEqual([down, up], ["yes: DOWN", "yes: UP"]);
 });
 
 test("a form asks only for what means something to the kind", () => {

@@ -40,6 +40,7 @@ const booksBalance: Expectation = {
 };
 
 const circuitSeen = ({ circuit }: Facts) => say("circuit", { state: circuit ?? "–" });
+const livenessSeen = ({ isAlive }: Facts) => (isAlive === undefined ? say("unknown") : isAlive ? "UP" : "DOWN");
 const ordersSeen = ({ accepted, refused, failed }: Facts) => say("ordersAll", { accepted, refused, failed });
 
 const allAccepted: Expectation = {
@@ -102,13 +103,13 @@ async function restart(lab: Lab): Promise<void> {
   await lab.load({ customers: 3, most: 100_000, untilMs: 60_000, until, insists: true });
 }
 
-const drills: readonly Drill[] = [
+export const drills: readonly Drill[] = [
   {
     name: "slow",
     needsPartner: true,
     run: slow,
     expects: [
-      { text: "slowOpens", seen: circuitSeen, holds: ({ wasOpen }) => wasOpen },
+      { text: "slowOpens", seen: circuitSeen, holds: ({ circuit }) => circuit === "OPEN" },
       {
         text: "slowQuick",
         seen: ({ refused, refusalMs }) =>
@@ -156,13 +157,13 @@ const drills: readonly Drill[] = [
     expects: [
       {
         text: "zombieDown",
-        seen: ({ isAlive }) => (isAlive === undefined ? say("unknown") : isAlive ? "UP" : "DOWN"),
+        seen: livenessSeen,
         holds: ({ isAlive }) => isAlive === false,
       },
       allAccepted,
       {
         text: "zombieUp",
-        seen: ({ isAlive }) => (isAlive ? "UP" : "DOWN"),
+        seen: livenessSeen,
         holds: ({ isAlive, isHealed }) => isHealed && isAlive === true,
         atEnd: true,
       },
@@ -216,33 +217,40 @@ async function alone(act: () => Promise<void>): Promise<boolean> {
   });
 }
 
+/** Keeps the facts by which each expectation came true: they are shown beside its tick, whatever is seen later. */
+export class Checks {
+  private readonly proofs = new Map<Expectation, Facts>();
+
+  constructor(private readonly expects: readonly Expectation[]) {}
+
+  note(facts: Facts): void {
+    for (const expectation of this.expects) if (expectation.holds(facts)) this.proofs.set(expectation, facts);
+  }
+
+  of(expectation: Expectation, now: Facts, isOver: boolean): { verdict: Verdict; seen: string } {
+    const proof = expectation.atEnd ? isOver && expectation.holds(now) && now : this.proofs.get(expectation);
+    return { verdict: proof ? "yes" : isOver ? "no" : "notYet", seen: expectation.seen(proof || now) };
+  }
+}
+
 interface Run {
   readonly lab: Lab;
   readonly end: AbortController;
-  /** What came true once. */
-  readonly reached: Set<Expectation>;
+  readonly checks: Checks;
   readonly isOver: boolean;
-}
-
-function verdictOf(expectation: Expectation, facts: Facts, { reached, isOver }: Run): Verdict {
-  const holds = expectation.holds(facts);
-  if (holds) reached.add(expectation);
-  if (expectation.atEnd ? holds && isOver : reached.has(expectation)) return "yes";
-  return isOver ? "no" : "notYet";
 }
 
 const signs = { yes: "✓", notYet: "…", no: "✗" };
 const tones = { yes: "good", notYet: "muted", no: "bad" };
 
 function Seen({ expectation, run }: { expectation: Expectation; run: Run }) {
-  const facts = run.lab.facts.value;
-  const verdict = verdictOf(expectation, facts, run);
+  const { verdict, seen } = run.checks.of(expectation, run.lab.facts.value, run.isOver);
   return (
     <span class={tones[verdict]}>
       <span role="img" aria-label={say(verdict)} title={say(verdict)}>
         {signs[verdict]}
       </span>{" "}
-      {expectation.seen(facts)}
+      {seen}
     </span>
   );
 }
@@ -250,7 +258,7 @@ function Seen({ expectation, run }: { expectation: Expectation; run: Run }) {
 function State({ drill, run }: { drill: Drill; run: Run }) {
   const facts = run.lab.facts.value;
   if (!run.isOver) return <>{say(run.end.signal.aborted ? "puttingBack" : "running")}</>;
-  const isGood = drill.expects.every(expectation => verdictOf(expectation, facts, run) === "yes");
+  const isGood = drill.expects.every(expectation => run.checks.of(expectation, facts, true).verdict === "yes");
   return <span class={isGood ? "good" : "bad"}>{say(isGood ? "asExpected" : "differs")}</span>;
 }
 
@@ -263,7 +271,13 @@ function DrillCard({ drill, subject, declaration }: { drill: Drill; subject: Sub
 
   const start = async () => {
     const end = new AbortController();
-    const begun: Run = { lab: new Lab(subject, declaration, end.signal), end, reached: new Set(), isOver: false };
+    const begun: Run = {
+      lab: new Lab(subject, declaration, end.signal),
+      end,
+      checks: new Checks(drill.expects),
+      isOver: false,
+    };
+    begun.lab.facts.subscribe(facts => begun.checks.note(facts));
     isBusy.value = true;
     try {
       const isAlone = await alone(async () => {

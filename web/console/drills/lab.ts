@@ -165,7 +165,7 @@ export interface Facts {
   readonly isHealed: boolean;
 }
 
-const nothingYet: Facts = {
+export const nothingYet: Facts = {
   sent: 0,
   accepted: 0,
   refused: 0,
