@@ -2,14 +2,18 @@
 # Installs what is missing, builds, and runs the tests that protect a change: rules, storage, actors, cluster, contracts of all systems, crashes,
 # drills, the simulation, and the pages' main flows. Ends with ctest's summary; exit code 0 only if every test passed.
 #   ./test.sh [ctest arguments]           ./test.sh -R storage
-#   ./test.sh --all                       then also the rest: long simulations, sanitizers, fuzzers, every page, foreign tools, containers, packages,
-#                                         Kubernetes, PostgreSQL, all of Kafka's clients, and the code that the pages of the documentation have
+#   ./test.sh --all                       then also the rest: sanitizers, fuzzers, every page, foreign tools, containers, packages, Kubernetes,
+#                                         PostgreSQL, and the code that the pages of the documentation have
+#   ./test.sh --soak                      only the long runs: thousands of seeds, many crashes, a million events for each of Kafka's clients
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 build="$source_dir/build"
-all=
-[[ ${1:-} == --all ]] && all=yes && shift
+all= soak=
+case ${1:-} in
+  --all) all=yes && shift ;;
+  --soak) soak=yes && shift ;;
+esac
 unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # of the node that somebody has tried in this terminal
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
@@ -21,15 +25,21 @@ run_tests() {
   grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
 }
 
-# What only --all runs, by the names of the tests.
-rest='^(simulation: (1000|900|300|100 seeds of large)|web$|tools:|contract:replicas|containers$|packages$|kubernetes$|postgresql$|kafka$|crash$|bench$|readme|tutorial)'
+# What only --all runs, and what only --soak runs, by the names of the tests.
+rest='^(web$|tools:|containers$|packages$|kubernetes$|postgresql$|bench$|readme|tutorial)'
+soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|kafka$|crash$)'
 
-say "Everyday tests: some 17 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 30 minutes more.}"
+[[ -n $soak ]] || say "Everyday tests: some 17 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 20 minutes more.}"
 "$source_dir/tools/install-deps.sh" test
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh"
 "$source_dir/tools/build.sh" release everyday_tests
+if [[ -n $soak ]]; then
+  run_tests "$build/release" --no-tests=error -R "$soaks" "$@"
+  [[ -z $failed ]]
+  exit
+fi
 # With --all, what is asked for by name may be among the rest.
-run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest" "$@"
+run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest|$soaks" "$@"
 if [[ -z $all ]]; then
   [[ -z $failed ]]
   exit
@@ -41,7 +51,7 @@ fi
 asan_tests=(storage http:server outbound cluster:links)
 tsan_tests=(actors:threads http:server cluster:links)
 
-say "The rest: some 30 minutes on two processors"
+say "The rest: some 20 minutes on two processors"
 "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
 
 # One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.

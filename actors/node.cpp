@@ -53,6 +53,21 @@ rejection not_replayable(std::uint64_t id, const std::string& why) {
   return rejection::conflict("Dead letter " + std::to_string(id) + " cannot be replayed: " + why);
 }
 
+// Answers an operator exactly once. If the node ends first, and drops what waited for a commit, the outcome is unknown.
+class pending_operation {
+ public:
+  explicit pending_operation(node::done_handler done) : done_(std::move(done)) {}
+  pending_operation(const pending_operation&) = delete;
+  pending_operation& operator=(const pending_operation&) = delete;
+  ~pending_operation() {
+    if (done_) done_(rejection::outcome_unknown("The node stopped or lost its leadership"));
+  }
+  void answer(std::optional<rejection> refused) { std::exchange(done_, nullptr)(std::move(refused)); }
+
+ private:
+  node::done_handler done_;
+};
+
 storage::commit_fault commit_fault_of(const strike& s) {
   storage::commit_fault a;
   switch (s.kind) {
@@ -186,10 +201,11 @@ bool node::ready() const noexcept {
   if (!runs() || !given_.store->has_room()) return false;
   if (shared_->undos.stuck() > 0) return false;  // something stands that its caller was told does not
   if (recovered_) return true;
-  if (shared_->dispatcher.compensations() > 0) return false;
-  for (const auto& c : shared_->contexts)
-    if (!c.running || c.lanes_closed > 0) return false;
-  recovered_ = true;  // from now on, what is stopped is stopped on purpose
+  for (const auto& c : system().contexts) {
+    const auto& status = shared_->contexts[c.index];
+    if (!status.stopped && (!status.running || status.lanes_closed > 0 || shared_->undos.any_in(c.index))) return false;
+  }
+  recovered_ = true;
   return true;
 }
 
@@ -240,7 +256,7 @@ std::optional<command_answer> node::answered_before(const idempotency_key& key) 
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
   return command_answer{
-      rejection::failed("What was answered under this Idempotency-Key before cannot be read, so nothing was done."), {}, false};
+      rejection::internal("The earlier answer under this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
 }
 
 std::optional<rejection> node::overload() const {
@@ -331,7 +347,7 @@ json node::outbox(std::optional<std::uint16_t> context) const {
 
 void node::switch_context(std::string_view name, bool running, done_handler done) {
   if (const auto* c = system().find_context(name))
-    return send_to(root_, context_switch{c->index, running, [tell = std::move(done)] { tell(std::nullopt); }});
+    return send_to(root_, context_switch{c->index, running, [p = std::make_shared<pending_operation>(std::move(done))] { p->answer({}); }});
   std::vector<std::string_view> known;
   for (const auto& c : system().contexts) known.push_back(c.name);
   const auto near = nearest(name, known);
@@ -382,8 +398,9 @@ void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, b
     r->messages.push_back(letter.message);
     if (is_notification) r->messages.back().first_id = letter.message.known_as();
   }
-  const auto written = journal_->append({.record = r, .on_durable = {[done] { done(std::nullopt); }}});
-  if (!written) return done(rejection::stopped("The node is stopping."));
+  const auto pending = std::make_shared<pending_operation>(std::move(done));
+  const auto written = journal_->append({.record = r, .on_durable = {[pending] { pending->answer({}); }}});
+  if (!written) return pending->answer(rejection::stopped("The node is stopping."));
   for (const auto& m : written->messages) shared_->dispatcher.dispatch(m);
 }
 

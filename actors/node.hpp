@@ -1,6 +1,7 @@
 // One node: a system's actors on a store, behind the front-door port. Start here to see how the parts come together.
 //
-// start() recovers and returns; ready() turns true when half-finished chains are undone and every context takes requests.
+// start() recovers and returns; ready() turns true when half-finished chains are undone and every context takes requests,
+// except those that an operator has stopped.
 // stop() lets nothing more in, writes what is queued and ends all actors. Used by app/commands/served_system.cpp and by tests.
 #pragma once
 

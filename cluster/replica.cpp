@@ -103,7 +103,7 @@ std::unique_ptr<storage::store> read_replica(const replica_parts& parts) {
   return storage::make_store_to_read(std::move(state), found->place, behind, parts.storage);
 }
 
-void make_replica(const replica_parts& parts, const members& who) {
+void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes) {
   const auto state = parts.open_state(parts.directory);
   const auto place = storage::read_place(*state->read());
   const bool joins = who.voters.empty();
@@ -123,6 +123,7 @@ void make_replica(const replica_parts& parts, const members& who) {
   storage::put_place(*tx, {parts.storage.new_log_id, index, false});
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id, number}));
+  storage::visit_changes(first_changes, [&](const storage::change& c) { tx->put(c.where, c.key, c.value.value()); });
   tx->commit();
 }
 

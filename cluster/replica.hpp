@@ -95,8 +95,9 @@ struct replica_parts {
 };
 
 /// Makes what is in the directory a replica's: nothing, a replica that waits to be let in, or the data of a node that stood alone and was
-/// closed. `who` is empty for one that is to join; else all first members are made with the same. Throws storage_error.
-void make_replica(const replica_parts& parts, const members& who);
+/// closed. `who` is empty for one that is to join; else all first members are made with the same. `first_changes`: a write set that its
+/// state begins with. Throws storage_error.
+void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes = {});
 
 /// For a cluster that has lost a majority of its nodes for good: makes this replica the only member, with all that is in its log. What the
 /// others had acknowledged without it is lost, and they cannot come back: it is another cluster from now on. Throws storage_error.

@@ -1,4 +1,4 @@
-# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers, fuzzers. Each night, the fuzzers run longer.
+# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers, fuzzers. Each night also the soak tests, and the fuzzers run longer.
 name: test
 on:
   push: { branches: [main] }
@@ -10,7 +10,7 @@ permissions: { contents: read }
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 150
     container:
       image: debian:12
       options: --privileged # containers, network namespaces and a machine that systemd boots are part of the tests
@@ -28,5 +28,6 @@ jobs:
       - run: .ci/run
       - if: github.event_name == 'schedule'
         run: |
+          ./test.sh --soak
           cmake build/asan -DCREMA_FUZZ_SECONDS=240
           ctest --test-dir build/asan --output-on-failure --no-tests=error -R '^fuzz: ' -j 2

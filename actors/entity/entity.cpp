@@ -454,7 +454,7 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
     quit();
     return nullptr;
   }
-  d.recorded = true;
+  d.progress = completion::unknown;
   who_.gauge->last_appended.store(std::max(last_appended(), written->sequence), std::memory_order_relaxed);
   if (d.kind == delivery_kind::undo) shared_.holds.leave(self(), d.ref);
   if (d.compensating && consumes) shared_.dispatcher.compensated(d.ref);

@@ -555,7 +555,9 @@ class partition_supervisor : public base_actor {
     if (!written) return;
     if (d.kind == delivery_kind::message) return shared_.dispatcher.acknowledge(d);
     d.depends_on = std::max(d.depends_on, written->sequence);
-    shared_.dispatcher.refuse(d, rejection::failed("The '" + context_.name + "' failed to handle the request."));
+    const auto failure = "The '" + context_.name + "' failed to handle the request.";
+    if (!d.idempotency) return shared_.dispatcher.refuse(d, rejection::failed(failure));
+    shared_.dispatcher.refuse(d, rejection::internal(failure + " It is kept as a dead letter, which an operator may still replay."));
   }
 
   services& shared_;

@@ -103,7 +103,7 @@ class lister {
     else if (const auto failed = shared_.failed.find(ref))
       w.failed = *failed;
     const auto& context = shared_.contexts[ref.where.context];
-    if (!context.running && context.has_run)
+    if (context.stopped)
       w.why = reason::context_stopped;
     else if (w.failed.tries > 0)
       w.why = reason::failing;

@@ -32,15 +32,11 @@ std::vector<std::uint16_t> receivers_behind(const system_declaration& system, st
   return found;
 }
 
-// Only in a cluster does somebody live to hear that a recorded step may have been lost.
-rejection why_it_ends(const delivery& d) {
-  if (d.recorded) return {rejection_kind::outcome_unknown, "The node lost its lead; whether this was carried out is not known.", {}, 1000};
-  return rejection::stopped("The node is stopping.");
-}
+rejection node_is_stopping() { return rejection::stopped("The node is stopping."); }
 
 rejection not_running(const context_declaration& context, const context_status& status) {
   return rejection::stopped("The context '" + context.name +
-                            (status.has_run ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
+                            (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
 }  // namespace
@@ -207,7 +203,10 @@ void message_dispatcher::refuse(delivery& d, rejection why) {
 
 void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
   const bool ends = stopping(), confirms = shared_.journal.confirms();
-  if (ends && confirms) why = why_it_ends(d);  // whatever the rules said, another node may know better
+  if (d.progress != completion::not_done)
+    why = rejection::outcome_unknown("The node could not confirm its commit");
+  else if (ends && confirms)
+    why = node_is_stopping();  // whatever the rules said, another node may know better
   if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return d.on_answer({std::move(why), {}, false});
   // Stands in for the delivery: where the journal lets go of it, it comes back and its caller is told that the node stops.
   auto waiting = std::make_shared<delivery>(shared_, delivery_kind::request);
@@ -233,7 +232,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
   again->acknowledged = false;
   if (stopping()) {
     again->depends_on = 0;  // that it stops depends on no record
-    if (shared_.closing) refuse(*again, why_it_ends(*again));
+    if (shared_.closing) refuse(*again, node_is_stopping());
     again->acknowledged = true;
     return;
   }

@@ -19,6 +19,7 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "base/telemetry/metrics.hpp"
+#include "behaviors/core/completion.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "storage/journal/record.hpp"
 
@@ -42,11 +43,11 @@ struct delivery {
 
   services* shared;
   delivery_kind kind;
-  bool recorded = false;       ///< its step was appended: only the journal knows whether it is durable
-  bool acknowledged = false;   ///< handled, refused or consumed
-  std::uint8_t returns = 0;    ///< how often it came back unhandled
-  std::uint32_t attempts = 0;  ///< how often its handler failed
-  std::uint64_t epoch = 0;     ///< in which its partition took it on; 0: not yet
+  completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
+  bool acknowledged = false;                   ///< handled, refused or consumed
+  std::uint8_t returns = 0;                    ///< how often it came back unhandled
+  std::uint32_t attempts = 0;                  ///< how often its handler failed
+  std::uint64_t epoch = 0;                     ///< in which its partition took it on; 0: not yet
   storage::address to, from;
   value payload;  ///< undo: empty where there is nothing but the hold to consume
   std::uint64_t causation = 0;

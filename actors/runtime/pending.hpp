@@ -117,6 +117,10 @@ class pending_undos {
     if (stuck_.erase(ref) > 0) stuck_count_ = stuck_.size();
   }
 
+  bool any_in(std::uint16_t context) const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(entries_, [context](const auto& e) { return e.second.subject.context == context; });
+  }
   std::size_t stuck() const noexcept { return stuck_count_.load(); }
   std::optional<entry> find(const storage::outbox_ref& ref) const {
     const std::lock_guard lock(mutex_);

@@ -68,7 +68,7 @@ struct bulkhead_status {
 /// One context's live figures.
 struct context_status {
   std::atomic<bool> running{false};
-  std::atomic<bool> has_run{false};  ///< in this life of the node: until then it is starting, not stopped
+  std::atomic<bool> stopped{false};  ///< by an operator, perhaps before this run. A context that is neither is starting
   std::atomic<std::int64_t> active{0};
   std::vector<std::atomic<std::int64_t>> active_in;  ///< by partition
   std::atomic<std::int64_t> mailbox{0};              ///< deliveries on their way or waiting

@@ -11,6 +11,7 @@
 #include "actors/messaging/notifier.hpp"
 #include "actors/messaging/relay.hpp"
 #include "base/telemetry/log.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
@@ -120,7 +121,10 @@ class context_supervisor : public supervisor {
   caf::behavior make_behavior() override {
     supervise(children_of_context());
     start(bulkhead_child);
-    if (running_) start_context();
+    if (running_)
+      start_context();
+    else
+      telemetry::log(telemetry::level::warn, "a context stays stopped; see: crema context start", {{"context", context_.name}});
     return supervising([this](const context_switch& r) { switch_to(r); },
                        [this](look_whether_open) {
                          if (!running_ || is_stopping()) return;
@@ -213,7 +217,7 @@ class context_supervisor : public supervisor {
   void start_context() {
     for (std::size_t i = 0; i < children().size(); ++i)
       if (!children()[i].handle) start(i);
-    shared_.contexts[context_.index].running = shared_.contexts[context_.index].has_run = true;
+    shared_.contexts[context_.index].running = true;
     telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
     send_after(this, look_whether_open_every, look_whether_open{});
   }
@@ -238,8 +242,7 @@ class context_supervisor : public supervisor {
   }
 
   void finish_switch() {
-    for (const auto& tell : std::exchange(switched_, {}))
-      if (tell) tell();
+    for (const auto& tell : std::exchange(switched_, {})) tell();
   }
 
   const context_declaration& context_;
@@ -256,7 +259,7 @@ class root_supervisor : public supervisor {
  public:
   root_supervisor(caf::actor_config& cfg, services& shared, std::shared_ptr<notification_sink> sink,
                   std::function<void(const std::string&)> give_up)
-      : supervisor(cfg, shared, ""), sink_(std::move(sink)), give_up_(std::move(give_up)), wanted_(shared.system.contexts.size(), true) {}
+      : supervisor(cfg, shared, ""), sink_(std::move(sink)), give_up_(std::move(give_up)) {}
 
   // one_for_one: contexts share no memory, and what they owe each other waits in the outbox, so that one's failure is no reason to end
   // another. All of them are permanent: none has an end of its own.
@@ -270,16 +273,7 @@ class root_supervisor : public supervisor {
     if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
     supervise(std::move(all));
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
-    return supervising(
-        [this](context_switch& m) {
-          wanted_[m.context] = m.running;
-          const auto& context = children()[m.context].handle;
-          if (context)
-            send_to(context, std::move(m));
-          else if (m.done)
-            m.done();
-        },
-        [this](faults_changed) { tell_of_faults(); });
+    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { tell_of_faults(); });
   }
 
   void on_exit() override {
@@ -291,7 +285,8 @@ class root_supervisor : public supervisor {
 
  private:
   caf::actor spawn_child(std::size_t i) override {
-    if (is_context(i)) return spawn<context_supervisor, caf::monitored>(shared_, shared_.system.contexts[i], sink_, wanted_[i]);
+    if (is_context(i))
+      return spawn<context_supervisor, caf::monitored>(shared_, shared_.system.contexts[i], sink_, !shared_.contexts[i].stopped);
     const auto& which = children()[i].name;
     if (which == "timers") return spawn_timers(*this, shared_);
     if (which == "bookkeeper") return spawn_bookkeeper(*this, shared_);
@@ -303,6 +298,17 @@ class root_supervisor : public supervisor {
   void escalate(std::size_t i) override { give_up_("'" + children()[i].name + "' failed more often than runtime.restartIntensity allows"); }
 
   std::string fault_target(std::size_t i) const override { return is_context(i) ? children()[i].name + "/supervisor" : children()[i].name; }
+
+  // The choice is stored, so it outlasts a restart and a change of leader. The operator is answered once it is durable and in effect.
+  void switch_context(context_switch m) {
+    shared_.contexts[m.context].stopped = !m.running;
+    append_request choice;
+    choice.derived.meta.emplace_back(storage::stopped_key(shared_.system.contexts[m.context].name), m.running ? "" : "1");
+    shared_.journal.append(std::move(choice));
+    m.done = [&log = shared_.journal, done = std::move(m.done)] { log.append({.on_durable = {done}}); };
+    if (const auto& context = children()[m.context].handle) return send_to(context, std::move(m));
+    m.done();
+  }
 
   void tell_of_faults() {
     send_to(shared_.directory.fault_keeper.get(), faults_changed{});
@@ -317,7 +323,6 @@ class root_supervisor : public supervisor {
 
   std::shared_ptr<notification_sink> sink_;
   std::function<void(const std::string&)> give_up_;
-  std::vector<bool> wanted_;  // contexts: is it to run after a restart?
 };
 
 }  // namespace

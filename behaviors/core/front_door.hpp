@@ -71,7 +71,7 @@ struct command_request {
 };
 
 struct command_answer {
-  std::optional<rejection> refused;  ///< set: the request was not carried out
+  std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command
   bool replayed = false;             ///< the first answer under the same idempotency key, given again
 };

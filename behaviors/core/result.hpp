@@ -10,7 +10,7 @@
 
 namespace crema {
 
-/// Why a command was not carried out. One place (http/message/problem) turns the kind into a status.
+/// Why a command did not succeed. completion.hpp says what each kind proves, and http/message/problem turns it into a status.
 enum class rejection_kind : std::uint8_t {
   malformed,        ///< 400 the message itself cannot be read
   invalid,          ///< 422 a field's value is not acceptable
@@ -21,12 +21,13 @@ enum class rejection_kind : std::uint8_t {
   stopped,          ///< 503 the context is stopped
   timed_out,        ///< 504 a partner did not answer in time
   failed,           ///< 500 a partner or a handler failed
-  outcome_unknown,  ///< 503 it may have been carried out, or not
+  outcome_unknown,  ///< 503 it may have been carried out, or not; another attempt may tell
+  internal,         ///< 500 the same, and it takes an operator to tell
 };
 
 constexpr std::string_view name_of(rejection_kind k) noexcept {
-  constexpr std::string_view names[] = {"malformed",  "invalid", "not found", "conflict", "stale",
-                                        "overloaded", "stopped", "timed out", "failed",   "outcome unknown"};
+  constexpr std::string_view names[] = {"malformed", "invalid",   "not found", "conflict",        "stale",   "overloaded",
+                                        "stopped",   "timed out", "failed",    "outcome unknown", "internal"};
   return names[static_cast<std::size_t>(k)];
 }
 
@@ -53,6 +54,11 @@ struct rejection {
   static rejection stopped(std::string detail) { return {rejection_kind::stopped, std::move(detail), {}, 1000}; }
   static rejection timed_out(std::string detail) { return {rejection_kind::timed_out, std::move(detail), {}, 0}; }
   static rejection failed(std::string detail) { return {rejection_kind::failed, std::move(detail), {}, 0}; }
+  static rejection internal(std::string detail) { return {rejection_kind::internal, std::move(detail), {}, 0}; }
+  /// "The node lost its leadership; whether this was carried out is not known."
+  static rejection outcome_unknown(std::string cause) {
+    return {rejection_kind::outcome_unknown, std::move(cause) + "; whether this was carried out is not known.", {}, 1000};
+  }
 };
 
 template <class T>

@@ -15,16 +15,12 @@ bool lost_its_leader(const command_answer& a) noexcept {
   return a.refused && (a.refused->kind == rejection_kind::stopped || a.refused->kind == rejection_kind::outcome_unknown);
 }
 
-rejection too_late(bool may_be_done) {
-  if (may_be_done)
-    return {rejection_kind::outcome_unknown,
-            "The node that leads did not answer in time; whether this was carried out is not known.",
-            {},
-            1000};
-  return rejection::stopped("No node leads, as a majority of them cannot be reached. Nothing was done.");
-}
-
 }  // namespace
+
+rejection without_leader(std::string cause, completion progress) {
+  if (progress == completion::not_done) return rejection::stopped(std::move(cause) + ". Nothing was done.");
+  return rejection::outcome_unknown(std::move(cause));
+}
 
 command_desk::command_desk(const system_declaration& system, const actors::clock& time, std::uint64_t seed, sender send)
     : system_(system),
@@ -47,7 +43,9 @@ bool command_desk::has_just_lost_leader() const {
 void command_desk::ask(command_request request, answer_handler on_answer) {
   std::unique_lock lock(mutex_);
   const auto deadline_ms = time_.steady_ms() + request.time_limit.count();
-  const auto number = waiting_.add({std::move(request), std::move(on_answer), deadline_ms});
+  const auto progress = progress_before(request);
+  const bool has_key = request.idempotency.has_value();
+  const auto number = waiting_.add({std::move(request), std::move(on_answer), deadline_ms, progress, has_key});
   lock.unlock();
   pass_on(number);
 }
@@ -75,18 +73,20 @@ idempotency_key command_desk::key_of(std::uint64_t number) const {
 void command_desk::pass_on(std::uint64_t number) {
   std::unique_lock lock(mutex_);
   auto* const w = waiting_.find(number);
-  if (w == nullptr || w->is_here || leader_.node.empty()) return;
+  if (w == nullptr || w->is_here || leader_.node.empty() || leader_.term < w->term) return;
   const auto to = leader_;
+  w->term = to.term;
   w->is_here = to.here != nullptr;
   if (!w->is_here) {
-    w->left_process = true;
+    w->progress = completion::unknown;
     w->sent_ms = time_.steady_ms();
     if (!w->request.idempotency) w->request.idempotency = key_of(number);
   }
   auto request = w->request;
   request.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, w->deadline_ms - time_.steady_ms()));
+  const auto oldest_open = waiting_.oldest();
   lock.unlock();
-  if (!to.here) return send_(to.node, encode(forwarded_command{number, std::move(request)}));
+  if (!to.here) return send_(to.node, encode(forwarded_command{{life_, number}, to.term, oldest_open, std::move(request)}));
   to.here->ask(std::move(request), [weak = weak_from_this(), number, term = to.term](command_answer a) {
     if (const auto self = weak.lock()) self->take_answer(number, term, std::move(a));
   });
@@ -97,35 +97,37 @@ void command_desk::take_answer(std::uint64_t number, std::uint64_t term, command
   auto* const w = waiting_.find(number);
   if (w == nullptr) return;
   w->is_here = false;
-  const bool may_repeat = lost_its_leader(answer) && (answer.refused->kind == rejection_kind::stopped || w->request.idempotency);
+  w->progress = either(w->progress, completion_of(answer.refused));
+  const bool may_repeat = w->progress == completion::not_done || w->request.idempotency;
+  if (!lost_its_leader(answer) || leader_.works_here_in(term) || !may_repeat) return answer_caller(lock, number, std::move(answer));
   const bool must_wait = leader_.leads_here_in(term);  // for the next leader, or the next tick
-  const auto tell = !may_repeat || leader_.works_here_in(term) ? waiting_.take(number).on_answer : nullptr;
   lock.unlock();
-  if (tell)
-    tell(std::move(answer));
-  else if (!must_wait)
-    pass_on(number);
+  if (!must_wait) pass_on(number);
 }
 
 void command_desk::node_ended() {
   std::unique_lock lock(mutex_);
+  served_.drop_unanswered();
   const auto numbers = waiting_.numbers_if([](const waiting& w) { return w.is_here; });
   lock.unlock();
-  const rejection lost{rejection_kind::outcome_unknown, "The node lost its lead; whether this was carried out is not known.", {}, 1000};
-  for (const auto number : numbers) take_answer(number, 0, {lost, {}, false});
+  for (const auto number : numbers) take_answer(number, 0, {rejection::outcome_unknown("The node lost its leadership"), {}, false});
 }
 
 void command_desk::take_answer(forwarded_answer a) {
   std::unique_lock lock(mutex_);
   auto* const w = waiting_.find(a.number);
   if (w == nullptr) return;  // it was sent twice
-  if (a.not_leading) {
-    w->sent_ms = 0;  // by the next tick, if not to the next leader before
-    return;
-  }
-  const auto tell = waiting_.take(a.number).on_answer;
+  const bool is_done = !a.not_leading && !a.answer.refused;
+  if (!is_done && a.term != w->term) return;  // a later attempt may still be carried out
+  if (!a.not_leading) return answer_caller(lock, a.number, std::move(a.answer));
+  w->sent_ms = 0;  // by the next tick, if not to the next leader before
+}
+
+void command_desk::answer_caller(std::unique_lock<std::mutex>& lock, std::uint64_t number, command_answer answer) {
+  const auto w = waiting_.take(number);
   lock.unlock();
-  tell(std::move(a.answer));
+  answer.replayed = answer.replayed && w.has_callers_key;  // a caller without a key gets its first answer
+  w.on_answer(std::move(answer));
 }
 
 void command_desk::receive(const std::string& node, std::string_view message) {
@@ -139,14 +141,25 @@ void command_desk::receive(const std::string& node, std::string_view message) {
 }
 
 void command_desk::serve(const std::string& node, forwarded_command command) {
-  const auto now = leader();
-  const auto number = command.number;
-  if (!now.here) return send_(node, encode(forwarded_answer{number, true}));
-  now.here->ask(std::move(command.request), [weak = weak_from_this(), node, number, term = now.term](command_answer a) {
+  const auto id = command.id;
+  const auto term = command.term;
+  std::unique_lock lock(mutex_);
+  const auto here = leader_.leads_here_in(term) ? leader_.here : nullptr;
+  auto seen = here ? served_.receive(term, id, command.oldest_open) : client_sessions::arrival();
+  lock.unlock();
+  if (!here) return send_(node, encode(forwarded_answer{id.number, term, true}));
+  if (seen.answer) return send_(node, std::move(*seen.answer));
+  if (!seen.is_new) return;
+  here->ask(std::move(command.request), [weak = weak_from_this(), node, id, term](command_answer a) {
     const auto self = weak.lock();
     if (!self) return;
     const bool lost = lost_its_leader(a) && !self->leader().works_here_in(term);
-    self->send_(node, encode(forwarded_answer{number, lost, std::move(a)}));
+    auto message = encode(forwarded_answer{id.number, term, lost, std::move(a)});
+    {
+      const std::lock_guard completing(self->mutex_);
+      self->served_.complete(term, id, lost ? std::nullopt : std::optional(message));
+    }
+    self->send_(node, std::move(message));
   });
 }
 
@@ -158,7 +171,7 @@ void command_desk::tick() {
   if (again.empty()) return;
   const auto late = waiting_.take_if([&](const waiting& w) { return !w.is_here && now_ms >= w.deadline_ms; });
   lock.unlock();
-  for (const auto& w : late) w.on_answer({too_late(w.left_process), {}, false});
+  for (const auto& w : late) w.on_answer({without_leader("No leader answered in time", w.progress), {}, false});
   std::sort(again.begin(), again.end());
   for (const auto number : again) pass_on(number);
 }

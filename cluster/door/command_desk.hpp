@@ -1,6 +1,10 @@
 // Commands that wait for the leader's answer, also while the lead moves. Part of a clustered door, and outlives it where a leader still
 // works on something.
 //
+// A command may be sent several times, and a refusal must hold for all of these attempts (docs/adr/0082). Each attempt names a term, and
+// only that term's leader takes it. That leader handles it once (client_sessions.hpp), and first looks up its idempotency key. So its
+// refusal covers all earlier terms. The caller gets a refusal only if it answers the latest attempt.
+//
 // Thread-safe. Calls nobody while it holds its lock.
 #pragma once
 
@@ -12,7 +16,9 @@
 #include <string>
 
 #include "actors/runtime/clock.hpp"
+#include "behaviors/core/completion.hpp"
 #include "behaviors/core/front_door.hpp"
+#include "cluster/door/client_sessions.hpp"
 #include "cluster/door/forwarded.hpp"
 
 namespace crema::cluster {
@@ -28,6 +34,11 @@ struct leadership {
   /// Its journal fails a moment before the end of its lead is known here. What it refuses then is for the next one.
   bool works_here_in(std::uint64_t t) const noexcept { return leads_here_in(t) && here->live(); }
 };
+
+/// The answer to a command that no leader has answered. `progress`: of its attempts.
+rejection without_leader(std::string cause, completion progress);
+/// Before this node has tried it. A request with an idempotency key may repeat one that was carried out.
+inline completion progress_before(const command_request& r) noexcept { return r.idempotency ? completion::unknown : completion::not_done; }
 
 class command_desk : public std::enable_shared_from_this<command_desk> {
  public:
@@ -52,14 +63,17 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
     command_request request;
     answer_handler on_answer;
     std::int64_t deadline_ms = 0;
-    std::int64_t sent_ms = 0;   // to another node; 0: it has to be sent
-    bool is_here = false;       // the node in this process has it, and will answer
-    bool left_process = false;  // then nobody knows whether it was carried out, but by an answer
+    completion progress = completion::unknown;  // of all attempts so far, also the caller's own
+    bool has_callers_key = false;
+    std::uint64_t term = 0;    // of the latest attempt
+    std::int64_t sent_ms = 0;  // to another node; 0: it has to be sent
+    bool is_here = false;      // the node in this process has it, and will answer
   };
 
   void pass_on(std::uint64_t number);
   void take_answer(std::uint64_t number, std::uint64_t term, command_answer answer);
   void take_answer(forwarded_answer answer);
+  void answer_caller(std::unique_lock<std::mutex>& lock, std::uint64_t number, command_answer answer);
   void serve(const std::string& node, forwarded_command command);
   idempotency_key key_of(std::uint64_t number) const;
 
@@ -72,6 +86,7 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   leadership leader_;
   std::optional<std::int64_t> lost_leader_ms_;  // the last time
   open_requests<waiting> waiting_;
+  client_sessions served_;
 };
 
 }  // namespace crema::cluster

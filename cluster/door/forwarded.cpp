@@ -93,7 +93,7 @@ void put_rejection(std::string& out, const rejection& why) {
 rejection read_rejection(wire::reader& in) {
   rejection why;
   why.kind = static_cast<rejection_kind>(in.byte());
-  if (why.kind > rejection_kind::outcome_unknown) throw decode_error("an answer refuses for a reason that there is not");
+  if (why.kind > rejection_kind::internal) throw decode_error("an answer refuses for a reason that there is not");
   decoder{in}(why.detail, why.field, why.retry_after_ms);
   return why;
 }
@@ -144,9 +144,9 @@ std::string encode(const forwarded_command& c) {
   const auto flags = static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
                                                flag(static_cast<bool>(r.read_only.row), has_read_only) |
                                                flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state));
-  auto out =
-      encode(message_kind::command, c.number, flags, r.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
+  put(r.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
   if (r.trace.state) put(*r.trace.state);
   if (r.id) put(*r.id);
   if (r.expected_version) put(*r.expected_version);
@@ -167,7 +167,7 @@ std::string encode(const forwarded_answer& a) {
   const auto& row = a.answer.resource;
   const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_elsewhere) | flag(refused.has_value(), is_refused) |
                                                flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row));
-  auto out = encode(message_kind::answer, a.number, flags);
+  auto out = encode(message_kind::answer, a.number, a.term, flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
     encoder{out}(row.id, row.version);
@@ -180,10 +180,11 @@ std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_v
   wire::reader in(message);
   const auto kind = static_cast<message_kind>(in.byte());
   const auto number = in.varint();
+  const auto term = in.varint();
   const auto flags = in.byte();
   switch (kind) {
-    case message_kind::command: return forwarded_command{number, read_request(in, flags, types)};
-    case message_kind::answer: return forwarded_answer{number, (flags & is_elsewhere) != 0, read_answer(in, flags, types)};
+    case message_kind::command: return forwarded_command{{in.varint(), number}, term, in.varint(), read_request(in, flags, types)};
+    case message_kind::answer: return forwarded_answer{number, term, (flags & is_elsewhere) != 0, read_answer(in, flags, types)};
   }
   throw decode_error("a door sent something that is neither a command nor an answer");
 }

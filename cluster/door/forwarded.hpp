@@ -15,6 +15,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "behaviors/core/front_door.hpp"
 #include "cluster/byte_layout.hpp"
+#include "cluster/door/client_sessions.hpp"
 
 namespace crema::cluster {
 
@@ -23,7 +24,7 @@ template <class Request>
 class open_requests {
  public:
   /// `seed`: random. Numbers begin there, so an answer to what this node asked in an earlier life is nobody's.
-  explicit open_requests(std::uint64_t seed) : last_number_(seed) {}
+  explicit open_requests(std::uint64_t seed) : last_number_(seed & ~(std::uint64_t{1} << 63U)), oldest_(last_number_) {}
 
   std::uint64_t add(Request r) { return all_.emplace(++last_number_, std::move(r)).first->first; }
   /// nullptr: it was answered already, or given up.
@@ -33,6 +34,12 @@ class open_requests {
   }
   /// One that is there.
   Request take(std::uint64_t number) { return std::move(all_.extract(number).mapped()); }
+
+  /// No open request has a lower number.
+  std::uint64_t oldest() {
+    while (oldest_ <= last_number_ && !all_.contains(oldest_)) ++oldest_;
+    return oldest_;
+  }
 
   /// In no order.
   std::vector<std::uint64_t> numbers_if(auto holds) const {
@@ -48,18 +55,20 @@ class open_requests {
   }
 
  private:
-  std::uint64_t last_number_;
+  std::uint64_t last_number_, oldest_;
   std::unordered_map<std::uint64_t, Request> all_;
 };
 
 struct forwarded_command {
-  std::uint64_t number = 0;  ///< the sender's; comes back with the answer
-  command_request request;   ///< its time limit is what is left of it
+  command_id id;
+  std::uint64_t term = 0;         ///< only the leader of this term may carry it out
+  std::uint64_t oldest_open = 0;  ///< as client_sessions has it
+  command_request request;        ///< its time limit is what is left of it
 };
 
 struct forwarded_answer {
-  std::uint64_t number = 0;
-  bool not_leading = false;  ///< the receiver could not answer; whether it carried the command out is not known
+  std::uint64_t number = 0, term = 0;  ///< of the command
+  bool not_leading = false;            ///< the receiver could not answer; whether it carried the command out is not known
   command_answer answer = {};
 };
 

@@ -15,7 +15,7 @@ constexpr std::int64_t without_leader_ms = 5'000;  // of the time above, for whi
 
 rejection lost(const std::string& node) {
   if (node.empty()) return rejection::stopped("No node that leads can be reached, and only that one knows this; ask again.");
-  return {rejection_kind::outcome_unknown, "The node '" + node + "' did not answer; whether this was carried out is not known.", {}, 1000};
+  return rejection::outcome_unknown("The node '" + node + "' did not answer");
 }
 
 bool only_reads(const node_request& r) { return r.method == "GET" || r.method == "HEAD" || r.method == "OPTIONS"; }

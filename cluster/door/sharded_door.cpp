@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "behaviors/core/placement.hpp"
+#include "cluster/door/command_desk.hpp"
 #include "storage/directory/data_directory.hpp"
 
 namespace crema::cluster {
@@ -33,7 +34,9 @@ class gathering {
   const std::function<void(std::optional<rejection>)> done_;
 };
 
-rejection still_starting() { return rejection::stopped("This node has not reached the shards yet. Nothing was done."); }
+rejection still_starting(completion progress = completion::not_done) {
+  return without_leader("This node has not reached the shards yet", progress);
+}
 
 // A node that has replicas of several shards is what it is in the one where it does most.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
@@ -75,7 +78,7 @@ rejection sharded_door::of_one_shard() const {
 
 // What may live anywhere goes where its key says, so that a repeated request finds its answer there.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
-  if (is_starting()) return on_answer({still_starting(), {}, false});
+  if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
   if (context.is_reference_data)
     on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { parts_.outlast_leases([=] { tell(a); }); };

@@ -10,7 +10,8 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.";  // FROZEN: docs/formats/log.md
+constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.",
+                           first_voters_key = "firstVoters";  // FROZEN: docs/formats/log.md
 
 constexpr std::chrono::seconds word_holds{2};    // a node without a cluster says it several times a second
 constexpr std::chrono::seconds silent_after{5};  // a replica of which nothing was heard may be replaced by another of its node's name
@@ -48,7 +49,7 @@ rejection no_such_node(const std::string& name) { return rejection::not_found("T
 std::function<void(proposal_result)> answered_by(const membership::answer& done) {
   return [done](proposal_result r) {
     if (r == proposal_result::committed) return done(std::nullopt);
-    done(rejection{rejection_kind::outcome_unknown, "The lead was lost meanwhile; look at the cluster, and ask again.", {}, 1000});
+    done(rejection::outcome_unknown("The node lost its leadership"));
   };
 }
 
@@ -70,6 +71,15 @@ std::string put_node(const std::string& name, const node_row& row) { return chan
 std::string erase_node(const std::string& name) { return put_drained(name, false) + change_named(node_prefix, name, std::nullopt); }
 std::string put_drained(const std::string& name, bool drained) {
   return change_named(drained_prefix, name, drained ? std::optional<std::string_view>("1") : std::nullopt);
+}
+
+std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state) {
+  const auto row = state.get(storage::table::applied, first_voters_key);
+  return row ? std::optional(wire::reader(*row).varint()) : std::nullopt;
+}
+
+std::string put_first_voters(std::optional<std::uint64_t> count) {
+  return count ? change_named(first_voters_key, {}, encode(*count)) : change_named(first_voters_key, {}, std::nullopt);
 }
 
 std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained) const {

@@ -29,6 +29,10 @@ std::string erase_node(const std::string& name);
 std::set<std::string> read_drained(const storage::snapshot& state);
 std::string put_drained(const std::string& name, bool drained);
 
+/// How many voters a new cluster waits for before it takes requests. Nothing: it has had them.
+std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state);
+std::string put_first_voters(std::optional<std::uint64_t> count);
+
 /// Which nodes have a shard's replicas, and which of them leads it. Pure: all that know the same nodes come to the same places.
 struct replica_placement {
   shard_id shard = 0;

@@ -127,9 +127,11 @@ void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_
   events.file = [this](const std::string&, const std::filesystem::path& file) { post([this, file] { on_state(file); }); };
   links_ = parts_.connect ? parts_.connect(std::move(events)) : open_links(parts_.links, parts_.owner, std::move(events));
   own_.address = links_->address();
+  own_addresses_ = {own_.address, parts_.links.listen};
   links_->set_cluster(cluster_id());
   for (const auto& address : parts_.join) links_->set_peer(address, address);
   shown_.nodes = read_nodes(*replica_);
+  refuse_second_cluster(shown_.nodes);
   for (const auto& [name, row] : shown_.nodes) learn(name, row);
   show_metrics();
   has_started_ = true;
@@ -199,6 +201,7 @@ void shard_host::run() try {
     pacing_.end_round();
     if (steady_clock::now() >= pacing_.notices_due_at()) send_notices();
     look_at_replica();
+    look_at_first_voters();
     const auto applied = has_replica_ ? replica_->applied() : news_ ? news_->applied : 0;
     reads_.close(steady_clock::now(), since_boot_ms());
     {
@@ -260,8 +263,11 @@ void shard_host::look_at_nodes() {
   const auto is_up = [&all](const std::string& name) {
     return std::any_of(all.begin(), all.end(), [&](const auto& l) { return l.up && l.node == name; });
   };
-  for (const auto& l : all)
+  for (const auto& l : all) {
+    if (l.answers_as == parts_.owner.node) own_addresses_.insert(l.address);
     if (l.answers_as != l.node && (l.answers_as == parts_.owner.node || is_up(l.answers_as))) links_->remove_peer(l.node);
+  }
+  refuse_second_cluster(nodes);
   // One that begins anew reaches the others as its old state knew them, until it has theirs.
   if (replica_->cluster() == 0 && !news_) return;
   for (const auto& [name, row] : shown_.nodes)
@@ -269,6 +275,12 @@ void shard_host::look_at_nodes() {
   const std::lock_guard lock(shown_mutex_);
   shown_.nodes = std::move(nodes);
   shown_.drained = std::move(drained);
+}
+
+void shard_host::refuse_second_cluster(const node_rows& nodes) const {
+  if (nodes.size() > 1 && joins_only_itself())
+    throw std::invalid_argument("cluster.join names only this node, but its cluster has " + std::to_string(nodes.size()) +
+                                " nodes. After losing its disk, it would begin a second cluster. Name all nodes in cluster.join");
 }
 
 // To a node that can lead better than this one.
@@ -300,7 +312,7 @@ void shard_host::look_around() {
     shown_.replicas = news_ ? news_->replicas : parts_.placement.replicas;
   }
   if (further) listeners_.wake();
-  lead_state lead{now.term, {}, replica_->is_ready_to_lead() && !hand_over_};
+  lead_state lead{now.term, {}, replica_->is_ready_to_lead() && !hand_over_ && !is_forming_};
   lease_until_ms_ = lead.here ? lease_.until_ms(now.term) : 0;
   lead.node = lead.here ? parts_.owner.node : leader_name();
   {
@@ -499,7 +511,7 @@ std::string shard_host::preferred_leader() const {
 bool shard_host::takes_requests() const {
   const std::lock_guard lock(shown_mutex_);
   const auto own = shown_.nodes.find(parts_.owner.node);
-  if (own == shown_.nodes.end() || shown_.drained.contains(parts_.owner.node)) return false;
+  if (is_forming_ || own == shown_.nodes.end() || shown_.drained.contains(parts_.owner.node)) return false;
   const bool votes = has(shown_.who.voters, own->second.replica);
   if (shown_.replicas == 0) return votes;
   // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.

@@ -29,6 +29,7 @@
 #include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -160,7 +161,10 @@ class shard_host final : public storage::commit_order, public door_host {
   void transfer_to(replica_id next);
   void seek_cluster();
   void begin_cluster();
-  void begin_replica(const members& who);
+  void begin_replica(const members& who, std::string_view first_changes = {});
+  bool joins_only_itself() const;
+  void refuse_second_cluster(const node_rows& nodes) const;
+  void look_at_first_voters();
   void announce();
   void consider(const announcement& a);
   void report();
@@ -218,7 +222,11 @@ class shard_host final : public storage::commit_order, public door_host {
   std::uint64_t last_question_ = 0;  // to the leader itself; under the lock of reads_
 
   // Of the replica's thread
-  std::optional<founding> founding_;  // until it knows of a cluster
+  std::optional<founding> founding_;     // until it knows of a cluster
+  std::set<std::string> own_addresses_;  // at which this node has reached itself
+  std::string turned_away_;              // the last node that could not join
+  bool has_formed_ = false;              // as this node's own state says
+  std::uint64_t formed_in_term_ = 0;     // in which this node proposed that the first voters are complete
   std::map<replica_id, std::string> names_;
   std::map<std::string, std::string> addresses_;  // by name
   membership members_;
@@ -260,6 +268,7 @@ class shard_host final : public storage::commit_order, public door_host {
   std::atomic<bool> state_age_wanted_{false};
   std::atomic<std::uint64_t> readable_up_to_{0};  // no reader of a leader's state has seen an entry behind it
   std::atomic<bool> has_replica_{true};
+  std::atomic<bool> is_forming_{true};  // the cluster's first nodes do not all vote yet, or this node cannot tell
   std::atomic<std::uint64_t> told_next_sequence_{1};
   std::atomic<std::int64_t> lease_until_ms_{0};  // after boot, of lease_
   std::atomic<bool> lease_wanted_{false};

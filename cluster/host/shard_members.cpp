@@ -28,6 +28,7 @@ void shard_host::seek_cluster() {
   const auto now = steady_clock::now();
   bool there_is_one = cluster_id() != 0;
   for (const auto& l : links_->state()) {
+    if (l.answers_as == parts_.owner.node) own_addresses_.insert(l.address);
     if (!l.answers_as.empty()) founding_->meet(l.address, l.answers_as);
     there_is_one = there_is_one || l.cluster_id != 0;
   }
@@ -43,18 +44,39 @@ void shard_host::seek_cluster() {
 
 // What it has is a replica that waited to be let in, and has nothing.
 void shard_host::begin_cluster() {
+  const auto founders = joins_only_itself() ? 1 : founding_->word(steady_clock::now()).knows.size();
+  const auto replicas = parts_.placement.replicas;
+  const auto voters = replicas == 0 ? founders : std::min<std::size_t>(founders, replicas);
   const auto alone = state_.replacing();
   replica_.reset();
-  begin_replica({{own_.replica}});
+  begin_replica({{own_.replica}}, voters > 1 ? put_first_voters(voters) : std::string());
   founding_.reset();
   telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", parts_.owner.node}});
 }
 
-void shard_host::begin_replica(const members& who) {
+// With an empty directory, such a node begins a cluster at once. So it must never be one of several: it would begin a second one.
+bool shard_host::joins_only_itself() const {
+  return !parts_.join.empty() && std::ranges::all_of(parts_.join, [this](const auto& address) { return own_addresses_.contains(address); });
+}
+
+// The founder is the only voter at first. No actors run before the others vote, so nothing is acknowledged with one copy.
+void shard_host::look_at_first_voters() {
+  if (has_formed_ || cluster_id() == 0) return;
+  const bool has_state = replica_->cluster() != 0;
+  const auto wanted = has_state ? read_first_voters(*replica_->state().read()) : std::nullopt;
+  is_forming_ = wanted.has_value();
+  has_formed_ = has_state && !wanted;
+  if (!wanted || replica_->who().voters.size() < *wanted || !replica_->is_ready_to_lead()) return;
+  if (std::exchange(formed_in_term_, replica_->agreement().status().term) == replica_->agreement().status().term) return;
+  replica_->propose(put_first_voters(std::nullopt), [](proposal_result) {});
+  post([] {});
+}
+
+void shard_host::begin_replica(const members& who, std::string_view first_changes) {
   auto& r = parts_.replica;
   r.consensus.id = own_.replica;
   r.storage.new_log_id = parts_.seed | 1U;
-  make_replica(r, who);
+  make_replica(r, who, first_changes);
   replica_ = std::make_unique<replica>(r);
 }
 
@@ -74,6 +96,13 @@ void shard_host::announce() {
 }
 
 void shard_host::consider(const announcement& a) {
+  if (a.name != parts_.owner.node && joins_only_itself()) {
+    if (std::exchange(turned_away_, a.name) != a.name)
+      telemetry::log(telemetry::level::error,
+                     "a node cannot join, as cluster.join names only this node; restart this one with the addresses of all nodes",
+                     {{"node", a.name}});
+    return;
+  }
   learn(a.name, a.row);
   if (!replica_->is_ready_to_lead()) {
     if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
@@ -124,8 +153,9 @@ void shard_host::look_at_hand_over() {
   const bool moved = now.leader != own_.replica && now.leader != 0;
   if (!moved && steady_clock::now() < hand_over_->until) return;
   const auto over = std::exchange(hand_over_, std::nullopt);  // where it did not move, this node leads on
-  if (moved) return over->done(std::nullopt);
-  over->done(rejection::timed_out("The node did not take the lead in time; this one goes on."));
+  if (now.leader == over->to) return over->done(std::nullopt);
+  if (moved) return over->done(rejection::conflict("Another node was elected meanwhile; ask again."));
+  over->done(rejection::outcome_unknown("The node did not take over in time"));
 }
 
 // ---- equal states

@@ -11,6 +11,7 @@
 #include "behaviors/core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
+#include "http/handlers/partial_change.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {
@@ -43,43 +44,43 @@ void name_shard(json& document, std::size_t shard) {
 }
 
 // `answers`: by shard.
-response add_up(const std::vector<std::optional<result<node_answer>>>& answers, const request& now) {
+response add_up(std::vector<result<node_answer>> answers, const request& now) {
   // What some shards have removed at an earlier try, others may still have.
-  const auto is_gone = [&](const auto& a) { return now.verb == method::remove && *a && (*a)->status == 404; };
-  const bool is_gone_everywhere = std::all_of(answers.begin(), answers.end(), is_gone);
-  json all;
+  const auto is_gone = [&](const auto& a) { return now.verb == method::remove && a && a->status == 404; };
+  if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_answer{204, {}, {}, {}}));
+  if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);
   for (const auto& a : answers) {
-    if (!*a) return render(a->why(), now);
-    if ((*a)->status >= 300 && (is_gone_everywhere || !is_gone(a))) return as_it_came(**a);
+    if (!a) return render(a.why(), now);
+    if (a->status >= 300) return as_it_came(*a);
   }
+  json all;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
-    const auto& a = answers[shard];
-    if (is_gone(a)) continue;
-    if ((*a)->status == 204) return as_it_came(**a);
-    auto document = json_or_discarded((*a)->body);
+    const auto& a = *answers[shard];
+    if (a.status == 204) return as_it_came(a);
+    auto document = json_or_discarded(a.body);
     name_shard(document, shard);
     all.is_null() ? void(all = document) : merge_reports(all, document);
   }
   return json_document(all);
 }
 
-// Where the data are in several shards: what all their leaders say, added up. The first refusal, where there is one.
+// Where the data are in several shards: what all their leaders say, added up.
 operation_plan ask_each_shard(front_door& door, const request& r, const std::string& base) {
   return {[&door, asked = asked_by(r, base)](const std::function<void(make_response)>& done) {
     struct gathering {
       std::mutex mutex;
-      std::vector<std::optional<result<node_answer>>> answers;
+      std::vector<result<node_answer>> answers;
       std::size_t open;
     };
     const auto shards = door.shards();
     const auto all = std::make_shared<gathering>();
-    all->answers.resize(all->open = shards.size());
+    all->answers.assign(all->open = shards.size(), node_answer());
     for (std::size_t shard = 0; shard < shards.size(); ++shard) {
       auto of_shard = asked;
       of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
       shards[shard]->others()->ask_leader(of_shard, [all, shard, done](result<node_answer> a) {
         std::unique_lock lock(all->mutex);
-        all->answers[shard].emplace(std::move(a));
+        all->answers[shard] = std::move(a);
         if (--all->open > 0) return;
         lock.unlock();
         done([all](const request& now) { return add_up(all->answers, now); });

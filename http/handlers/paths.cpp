@@ -238,7 +238,14 @@ action answer_fault(const site& s, const call_ptr& c) {
 // The drill of the original breakfast service: a fault like any other, whose request is a GET.
 action make_zombie(const site& s, const call_ptr& c) {
   if (const auto why = s.people.management.refuse(c->r)) return render(*why, c->r);
-  if (s.door.live() && c->r.verb == method::get) (void)s.door.add_fault({{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}});
+  if (s.door.live() && c->r.verb == method::get) {
+    // Faults belong to actors, so with several shards it takes one that this node leads.
+    const auto shards = s.door.shards();
+    const auto led_here = std::ranges::find_if(shards, [&](const auto* shard) { return !is_answered_elsewhere(*shard, c->r); });
+    auto& door = shards.empty() ? s.door : led_here != shards.end() ? **led_here : *shards.front();
+    const auto added = door.add_fault({{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}});
+    if (!added) return render(added.why(), c->r);
+  }
   return response{200, content::text, "zombie\n"};
 }
 

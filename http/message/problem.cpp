@@ -74,8 +74,11 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {headers_too_large, "headers-too-large", 431, "Headers too large",
      "Request line and headers together are larger than the limit (8 KiB by default).",
      "Send fewer or shorter headers. Operators: http.headerBytesMax."},
-    {internal, "internal", 500, "Internal error", "The server has a bug, or damaged data. The log has the details under the trace id.",
-     "Repeat with the same Idempotency-Key. Operators: look for the traceId in the log, and report it."},
+    {internal, "internal", 500, "Internal error",
+     "The server has a bug, or damaged data. The request may have been carried out, or may be later. The log has the details under the "
+     "trace id.",
+     "Repeat with the same Idempotency-Key. Operators: look for the traceId in the log and in /actuator/deadletters, and report it.",
+     completion::unknown},
     {partner_failed, "partner-failed", 500, "A partner failed",
      "Another context that this request needs has failed. The steps that were taken for the request are undone.",
      "Repeat the request. Operators: /actuator/supervisors shows what failed and which undos wait; /actuator/deadletters has the "
@@ -90,7 +93,12 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
      "No answer came within the time limit. The request may have been carried out or not.",
-     "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first."},
+     "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first.",
+     completion::unknown},
+    {partly_done, "partly-done", 503, "Partly done",
+     "An operator's request goes to every shard, and only some of them carried it out. The detail names them.",
+     "Remove the cause that the detail names, and repeat the request. That is safe for the shards that have carried it out.",
+     completion::unknown},
     {issuer_away, "issuer-away", 503, "The issuer is away",
      "The issuer of tokens (security.issuer) gave no answer that somebody could sign in with.",
      "Try again, or sign in with a token. Operators: the log says what the issuer answered."},
@@ -124,6 +132,7 @@ problem_code code_of(const rejection& why) {
     case rejection_kind::timed_out: return problem_code::timed_out;
     case rejection_kind::failed: return problem_code::partner_failed;
     case rejection_kind::outcome_unknown: return problem_code::outcome_unknown;
+    case rejection_kind::internal: break;
   }
   return problem_code::internal;
 }
@@ -187,6 +196,7 @@ response render(const problem& p, const request& r) {
   append_member(out, "message", detail);
   append_member(out, "path", path);
   append_member(out, "traceId", trace_id_text(r.trace));
+  if (!is_reading(r.verb)) append_member(out, "outcome", name_of(kind.outcome));
   if (!p.field.empty()) append_member(out, "field", visible(p.field));
   out += '}';
   if (p.retry_after_ms > 0) answer.header("Retry-After", std::to_string((p.retry_after_ms + 999) / 1000));
@@ -205,10 +215,10 @@ std::string problem_handbook() {
       "text.\n"
       "Made from the table in `http/message/problem.cpp`: change it there (`CREMA_WRITE_DOCS=1 http_tests '[handbook]'` writes this "
       "file).\n\n"
-      "| slug | status | what happened | what to do |\n| --- | --- | --- | --- |\n";
+      "| slug | status | [outcome](../http.md#was-it-carried-out) | what happened | what to do |\n| --- | --- | --- | --- | --- |\n";
   for (const auto& k : kinds) {
-    out.append("| `").append(k.slug).append("` | ").append(std::to_string(k.status)).append(" | ").append(k.meaning).append(" | ");
-    out.append(k.what_to_do).append(" |\n");
+    out.append("| `").append(k.slug).append("` | ").append(std::to_string(k.status)).append(" | ").append(name_of(k.outcome));
+    out.append(" | ").append(k.meaning).append(" | ").append(k.what_to_do).append(" |\n");
   }
   return out;
 }

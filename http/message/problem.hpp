@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "behaviors/core/completion.hpp"
 #include "behaviors/core/result.hpp"
 #include "http/message/message.hpp"
 
@@ -42,6 +43,7 @@ enum class problem_code : std::uint8_t {
   overloaded,
   stopped,
   outcome_unknown,
+  partly_done,
   issuer_away,
   timed_out
 };
@@ -51,8 +53,9 @@ struct problem_kind {
   std::string_view slug;
   unsigned status;
   std::string_view title;
-  std::string_view meaning;     ///< what happened
-  std::string_view what_to_do;  ///< for the caller, then for the operator
+  std::string_view meaning;                   ///< what happened
+  std::string_view what_to_do;                ///< for the caller, then for the operator
+  completion outcome = completion::not_done;  ///< of a request that changes something
 };
 std::span<const problem_kind> problem_kinds() noexcept;
 const problem_kind& kind_of(problem_code code) noexcept;

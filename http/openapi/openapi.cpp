@@ -83,6 +83,7 @@ json shared_schemas() {
                              {"error", described(text, "The reason phrase of the status.")},
                              {"message", described(text, "The detail once more.")},
                              {"traceId", trace_id},
+                             {"outcome", described(text, "Of a request that changes something: `not-done` is certain, `unknown` is not.")},
                              {"field", described(text, "Which field, parameter or header is at fault.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
   const auto counts = {"size", "totalElements", "totalPages", "number"};

@@ -247,6 +247,7 @@ message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context
 
 std::string books_key() { return "books"; }
 std::string record_ages_key() { return "ages"; }
+std::string stopped_key(std::string_view context) { return "stopped:" + std::string(context); }
 std::string forgotten_key() { return "idempotency/forgottenUpTo"; }
 bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp at) {
   constexpr std::string_view forgotten_before = "idempotency/forgotten";  // until 2026: a time in ms

@@ -91,9 +91,10 @@ std::string checkpoint_key(std::uint16_t context);  ///< where a context's proje
 std::string arrivals_key(shard_id from, std::uint16_t context);
 std::string arrivals_value(const message_id& last);
 message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context);
-std::string books_key();        ///< what the books had come to, and up to where
-std::string record_ages_key();  ///< where the journal stood after how much work
-std::string forgotten_key();    ///< the newest record whose idempotency key was forgotten → number_key
+std::string books_key();                            ///< what the books had come to, and up to where
+std::string record_ages_key();                      ///< where the journal stood after how much work
+std::string forgotten_key();                        ///< the newest record whose idempotency key was forgotten → number_key
+std::string stopped_key(std::string_view context);  ///< present while an operator has stopped this context
 /// What the keys of the event feed's notes begin with. FROZEN.
 inline constexpr std::string_view feed_notes_prefix = "feed/";
 /// Whether an idempotency key that a record brought may have been forgotten.

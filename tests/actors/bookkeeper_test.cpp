@@ -105,7 +105,7 @@ TEST_CASE("books: given a crash before or after what was counted was written dow
     const auto first = sums_of(n);
     CHECK_FALSE(written());
     n.crash();
-    n.switch_context("drink", false);
+    n.run_until_idle();
     CHECK(book_of(n.node().inspect("books"), "payments").at("left").at("sum") == 5);
 
     n.advance(written_down_after);
@@ -115,7 +115,7 @@ TEST_CASE("books: given a crash before or after what was counted was written dow
     CHECK(storage::verify(*n.disk(), n.system(), [](const std::string&, std::uint64_t) {}).clean());
     n.start();
     CHECK(sums_of(n) == before);  // nothing has run yet: this is what was written down
-    n.run_until_idle();
+    n.switch_context("drink", true);
     CHECK(n.node().inspect("books").at("status") == "balanced");
   }
 }
@@ -129,7 +129,7 @@ TEST_CASE("books: given a difference from an earlier run, then it is pending aga
   n.clock().advance(std::chrono::hours(1));
   n.start();
   CHECK(n.node().inspect("books").at("status") != "broken");
-  n.run_until_idle();
+  n.switch_context("drink", true);
   CHECK(n.node().inspect("books").at("status") == "balanced");
 }
 

@@ -164,10 +164,8 @@ TEST_CASE(
     CHECK_FALSE(n.ask("order", 2, cancel_order{}).refused);
     CHECK_FALSE(n.row<drink>("drink", 1));
     CHECK(n.rows_in(storage::table::outbox) > 0);
-    if (crashed)
-      n.crash();
-    else
-      n.switch_context("drink", true);
+    if (crashed) n.crash();
+    n.switch_context("drink", true);
     n.run_until_idle();
     CHECK(n.row<drink>("drink", 1)->status == drink_status::payment_approved);
     CHECK(n.row<drink>("drink", 2)->status == drink_status::drink_canceled);

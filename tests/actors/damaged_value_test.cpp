@@ -110,7 +110,7 @@ TEST_CASE("damaged value: given an answer under an idempotency key that cannot b
   node_on_damage n;
   const auto id = n.ask("account", {}, deposit{100, "open"}, key_of(1)).resource.id;
   n.spoilt->damage(table::idempotency, key_on_disk(1));
-  for (int i = 0; i < 3; ++i) CHECK(n.refusal_of(n.send("account", {}, deposit{100, "open"}, key_of(1))) == rejection_kind::failed);
+  for (int i = 0; i < 3; ++i) CHECK(n.refusal_of(n.send("account", {}, deposit{100, "open"}, key_of(1))) == rejection_kind::internal);
   CHECK(n.event_names().size() == 2);  // Deposited, Noted
   n.spoilt->mend();
   const auto again = n.ask("account", {}, deposit{100, "open"}, key_of(1));

@@ -44,7 +44,7 @@ struct post_office : stepped_node {
     const auto p = send("account", {}, deposit{7, "t"}, key);
     advance(milliseconds(2000));
     REQUIRE(p->done());
-    REQUIRE(p->answer->refused->kind == rejection_kind::failed);
+    REQUIRE(completion_of(p->answer->refused) == completion::unknown);  // a replay may still carry it out
   }
 };
 
@@ -97,7 +97,7 @@ TEST_CASE("dead letters: given a request, when it fails or is refused once more,
     n.node().resolve_dead_letter(first.get<std::uint64_t>(), true, [&](std::optional<rejection> w) { why = std::move(w); });
     n.advance(milliseconds(60000));
     REQUIRE(why);
-    CHECK(why->kind == rejection_kind::failed);
+    CHECK(why->kind == rejection_kind::internal);
   }
   CHECK(n.letter()["id"] != first);
   CHECK_FALSE(n.replay());

@@ -169,7 +169,10 @@ void kills_stops_and_crashes(stepped_node& n, player& p) {
     for (auto steps = p.below(60); steps > 0; --steps) p.step();
     n.node().switch_context(context, true, [](std::optional<rejection>) {});
   }
-  if (p.below(40) == 0) n.crash();
+  if (p.below(40) != 0) return;
+  n.crash();
+  for (const auto& c : n.system().contexts)  // its start may have been lost
+    if (n.shared().contexts[c.index].stopped) n.node().switch_context(c.name, true, [](std::optional<rejection>) {});
 }
 
 }  // namespace

@@ -28,9 +28,8 @@ bool stop_at(const scenario& story, const std::string& context, int step, bool c
   if (crashed) {
     n.crash();
     n.run_until_idle();
-  } else {
-    n.switch_context(context, true);
   }
+  n.switch_context(context, true);
   n.advance(milliseconds(1300));
   for (const auto& p : all) CHECK(p->answers == 1);
   story.check(n, all);
@@ -141,6 +140,29 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("stopped context: given a crash, then it stays stopped until it is started, and the node is ready without it") {
+  stepped_node n(cafeteria::cafeteria(), few_partitions());
+  n.run_until_idle();
+  for (const bool running : {false, true}) {
+    n.switch_context("payment", running);
+    n.crash();
+    n.run_until_idle();
+    CHECK(n.node().ready());
+    const auto a = n.ask("order", {}, cafeteria::place_order{"010", "coffee", 1, 10});
+    REQUIRE(a.refused.has_value() != running);
+    if (a.refused) CHECK_THAT(a.refused->detail, Catch::Contains("'payment' is stopped"));
+  }
+}
+
+TEST_CASE("stopped context: given a node that ends before the choice is durable, then the operator is told that the outcome is unknown") {
+  stepped_node n(cafeteria::cafeteria(), few_partitions());
+  n.run_until_idle();
+  std::vector<completion> told;
+  n.node().switch_context("payment", false, [&](const std::optional<rejection>& why) { told.push_back(completion_of(why)); });
+  n.crash();
+  CHECK(told == std::vector{completion::unknown});
+}
+
 TEST_CASE("starting system: given a system that has not made a step yet, when it is asked, then it says that it is starting") {
   stepped_node n(cafeteria::cafeteria(), few_partitions());
   CHECK(says_that_it_starts(*place_order(n)));
@@ -150,6 +172,7 @@ TEST_CASE("starting system: given a system that has not made a step yet, when it
   CHECK(taken->ok());
   n.switch_context("order", false);
   CHECK_FALSE(says_that_it_starts(*place_order(n)));
+  n.switch_context("order", true);
   n.crash();  // a new life
   CHECK(says_that_it_starts(*place_order(n)));
 }

@@ -53,7 +53,7 @@ TEST_CASE("layout: given a message between nodes, then it has the bytes that ear
   check_hex(encode(actors::message_batch{1, 2, 3, {4, 5}, "m"}), "01 01 02 03 04 05 6d");
   check_hex(encode(actors::batch_receipt{1, 2, 3, {4, 5}, 6}), "02 01 02 03 04 05 06");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
-  check_hex(encode(forwarded_answer{300, true, {shed, {}, false}}), "02 ac02 03 05 0164 0166 e807");
+  check_hex(encode(forwarded_answer{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
 }
 
 TEST_CASE("layout: given what a replica keeps about itself, then it has the bytes that earlier versions stored") {

@@ -151,6 +151,96 @@ TEST_CASE("command desk: given an answer that never comes, when its time is over
   CHECK((*answer)->refused->kind == unknown);
 }
 
+TEST_CASE("command desk: given nobody who leads, when the time of a command with a key is over, then an earlier attempt may have done it") {
+  two_nodes all;
+  const auto answer = all.order(*all.n1, a_key());
+  all.pass(5000);
+  CHECK(answer->value().refused->kind == unknown);
+}
+
+TEST_CASE("command desk: given a leader here that lost its majority with a command, when no other is found, then nobody knows") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::door>();
+  node->how = fake::door::mode::hold;
+  all.lead(1, "n1", node);
+  const auto answer = all.order(*all.n1, a_key());
+  all.lead(2, "", nullptr);
+  all.n1->node_ended();
+  all.pass(5000);
+  CHECK(answer->value().refused->kind == unknown);
+}
+
+TEST_CASE("command desk: given a command that was sent twice, when the first copy is refused, then the second is not carried out") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::door>();
+  node->how = fake::door::mode::refuse;
+  all.lead(1, "n2", node);
+  const auto answer = all.order(*all.n1);
+  all.pass(500);
+  REQUIRE(all.under_way.size() == 2);
+  const auto second = all.under_way.back();
+  all.under_way.pop_back();
+  all.deliver();
+  CHECK(completion_of(answer->value().refused) == completion::not_done);
+  node->how = fake::door::mode::answer;
+
+  std::size_t others = 0;
+  SECTION("at the same leader") {}
+  SECTION("behind a later command") {
+    (void)all.order(*all.n1);
+    all.deliver();
+    others = 1;
+  }
+  SECTION("in that node's next term") { all.lead(2, "n2", node); }
+  all.under_way.push_back(second);
+  all.deliver();
+  CHECK(node->rows.size() == others);
+}
+
+TEST_CASE("command desk: given an answer that was lost, when the command comes again, then it gets the same answer") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::door>();
+  node->how = GENERATE(fake::door::mode::refuse, fake::door::mode::answer);
+  all.lead(1, "n2", node);
+  const auto answer = all.order(*all.n1);
+  all.n2->receive("n1", all.under_way.front().message);
+  all.under_way.clear();
+  all.pass(500);
+  all.deliver();
+  CHECK(answer->value().refused.has_value() == (node->how == fake::door::mode::refuse));
+  CHECK(node->asked.size() == 1);
+}
+
+TEST_CASE("command desk: given a command that went on to the next leader, when the former one refuses it, then that is no answer") {
+  two_nodes all;
+  const auto first = std::make_shared<fake::door>(), second = std::make_shared<fake::door>();
+  first->how = fake::door::mode::refuse;
+  second->how = fake::door::mode::hold;
+  all.lead(1, "n2", first);
+  const auto answer = all.order(*all.n1);
+  all.n1->set_leader({2, "n1", second});
+  all.deliver();
+  REQUIRE(first->asked.size() == 1);
+  CHECK_FALSE(answer->has_value());
+  second->replayed = true;
+  second->release();
+  CHECK(completion_of(answer->value().refused) == completion::done);
+  CHECK_FALSE(answer->value().replayed);  // its caller sent it once, without a key
+}
+
+TEST_CASE("command desk: given actors that ended without an answer, when others start in the same term, then these get the command") {
+  two_nodes all;
+  const auto first = std::make_shared<fake::door>(), second = std::make_shared<fake::door>();
+  first->how = fake::door::mode::hold;
+  all.lead(1, "n2", first);
+  const auto answer = all.order(*all.n1);
+  all.deliver();
+  all.n2->node_ended();
+  all.lead(1, "n2", second);
+  all.deliver();
+  CHECK(completion_of(answer->value().refused) == completion::done);
+}
+
 TEST_CASE("command desk: given a node here that lost its term, then what was not begun and what has a key goes on at the next leader") {
   two_nodes all;
   for (const auto& [why, key, goes_on] :

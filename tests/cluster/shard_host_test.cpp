@@ -10,6 +10,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
@@ -92,6 +93,7 @@ class three_nodes {
     for (const std::string name : {"n1", "n2", "n3"}) join_.push_back(addresses_[name] = raw_listener().address);
     for (const auto& [name, address] : addresses_) start(name);
     await_members();
+    REQUIRE(eventually([this] { return at(leader()).takes_requests(); }));
   }
 
   void start(const std::string& name) {
@@ -221,12 +223,18 @@ class scripted_links final : public link_port {
 
 /// n1 leads a cluster of one. Each entry is flushed while it is applied, so its disk can stop the replica's thread in the middle of that.
 struct lone_leader {
-  explicit lone_leader(const link_calls& calls)
+  /// `may_grow`: it has begun without cluster.join.
+  explicit lone_leader(const link_calls& calls, bool may_grow = true)
       : node("n1", "here", {"here"}, 1000, directory.path / "n1", {}, 10, 0, [&](host_parts p) {
           p.connect = [this, calls](link_events told) {
             events = std::move(told);
             return std::make_unique<scripted_links>(calls);
           };
+          if (may_grow) {
+            p.join.clear();
+            p.replica.consensus.id = p.replica.storage.new_log_id = 1;
+            make_replica(p.replica, {{1}});
+          }
           p.remove_after = {};
           p.replica.storage.flush_beside = false;
           p.replica.storage.flush_bytes = 0;
@@ -272,6 +280,40 @@ TEST_CASE("the lead goes where an operator wants it, and leaves a node that is d
   CHECK(eventually([&] { return t.at(second).takes_requests(); }));
   CHECK(t.change("n9", node_change::drain).find("no node 'n9'") != std::string::npos);
   CHECK(t.change(t.leader(), node_change::remove).find("Stop it first") != std::string::npos);
+}
+
+TEST_CASE("a new cluster takes requests only when all its first nodes vote") {
+  const tests::temporary_directory directory;
+  const std::vector<std::string> join{raw_listener().address, raw_listener().address, raw_listener().address};
+  std::promise<std::size_t> voters;  // when the first actors start
+  const auto count_voters = [&](host_parts p) {
+    p.start_actors = [&, once = std::make_shared<std::once_flag>()](storage::store& state, const auto&) {
+      const auto row = decode<replica_row>(state.read()->get(table::applied, "replica").value());
+      std::call_once(*once, [&] { voters.set_value(row.who.voters.size()); });
+      return running_actors{};
+    };
+    return p;
+  };
+  const hosted_node n1("n1", join[0], join, 1000, directory.path / "n1", {}, 40, 0, count_voters);
+  const hosted_node n2("n2", join[1], join, 2000, directory.path / "n2", {}, 40, 0);
+  const hosted_node n3("n3", join[2], join, 3000, directory.path / "n3", {}, 40, 0);
+  REQUIRE(eventually([&] { return n1.host.takes_requests(); }));
+  CHECK(voters.get_future().get() == 3);
+}
+
+TEST_CASE("a node whose cluster.join names only itself lets no other node in") {
+  lone_leader one({}, false);
+  const node_row stranger{77, "there"};
+  one.events.message("n2", membership_channel, encode(announcement{"n2", stranger, 0}));
+  one.commit(put_drained("nobody", false));  // behind whatever the announcement has proposed
+  CHECK(read_nodes(*one.node.host.state().read()).size() == 1);
+}
+
+TEST_CASE("a member of a cluster does not start with a cluster.join that names only itself") {
+  three_nodes t;
+  const auto name = stopped_follower_that_has(t, "a", "1");
+  const auto address = raw_listener().address;
+  CHECK_THROWS_WITH(hosted_node(name, address, {address}, 1, t.directory_of(name), {}, 10, 0), Catch::Contains("a second cluster"));
 }
 
 TEST_CASE("a node whose disk has no room gives up the lead, and gets it back only once there is room") {

@@ -22,6 +22,7 @@ def is_problem(answer, status, path=None):
     body = answer.json()
     assert MEMBERS <= body.keys()
     assert body["status"] == status
+    assert body.get("outcome") == (None if answer.request.method in ("GET", "HEAD") else "not-done")
     assert REASONS[status] in body["error"] or (status == 413 and "Too Large" in body["error"])
     assert re.fullmatch(r"[0-9a-f]{32}", body["traceId"])
     assert body["traceId"] in answer.headers["traceparent"]

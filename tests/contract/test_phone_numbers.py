@@ -53,6 +53,8 @@ def test_data_from_before_are_found_by_any_spelling_and_only_by_their_customer(b
     people = People(tmp_path)
     before.settings.update(people.settings)
     node, her = before.start(), {"Authorization": "Bearer " + people.token("customer", phoneNumber="+821012345678")}
+    operator = {"Authorization": "Bearer " + people.token("operator")}
+    assert node.post("/actuator/contexts/sale/start", json={}, headers=operator).ok
     place(node, "010.1234.5678", her)
 
     def found(spelling, **paging):
@@ -82,7 +84,8 @@ def test_a_restore_makes_one_customer_of_them(before, make_node, tmp_path, shard
 
 
 def test_she_is_forgotten_in_every_spelling(before, make_node):
-    assert before.start().post("/orders", json={**order_body(HERS), "email": "her@example.com"}).ok
+    before.start().context("sale").start()
+    assert before.post("/orders", json={**order_body(HERS), "email": "her@example.com"}).ok
     nothing_under_way(before)
     before.stop()
     for attempt in range(2):  # her pseudonym is random, and decides in which lane her cancels lie

@@ -25,6 +25,7 @@ MODULE = REPOSITORY / "tests" / "crash" / "linearizability"
 FOODS = 3  # few, so that many change the same one at once
 CRASHES = 3  # in a round, which has foods of its own: Porcupine takes longer the more writes have no answer
 PATIENCE_S = [30, 30, 30, 30, 0, 0]  # of each person
+NOT_DONE = "not-done"
 VALUES = itertools.count(1)  # each write has a value of its own
 
 
@@ -61,14 +62,14 @@ class Person:
         self.session, self.history = requests.Session(), []
 
     def ask(self, method, food, **request):
-        """At any node. None if nobody says what became of it."""
+        """At any node. None if nobody says what became of it; NOT_DONE if a node says that it never will be carried out."""
         url = f"{self.rng.choice(self.nodes).base}/foodCatalogs/{food}"
         try:
             answer = self.session.request(method, url, timeout=ANSWER_DEADLINE_S, **request)
         except requests.RequestException:
             return None
         if answer.status_code in (503, 504):
-            return None
+            return NOT_DONE if answer.json().get("outcome") == NOT_DONE else None
         if answer.status_code == 412:
             return "refused"
         assert answer.status_code == 200, answer.text
@@ -85,15 +86,20 @@ class Person:
         return answered
 
     def write(self, food):
-        """Asks again under the same key, until there is an answer or no patience left. Says which."""
+        """Asks again under the same key, until there is an answer or no patience left. Says which. Without patience it has no key."""
         asked = {"kind": "write", "value": next(VALUES)}
-        headers = {"Idempotency-Key": f"write {asked['value']}"}
+        headers = {"Idempotency-Key": f"write {asked['value']}"} if PATIENCE_S[self.number] else {}
         if self.rng.random() < 0.5 and (found := self.read(food)):
             asked["if"] = found["version"]
             headers["If-Match"] = f'"{found["version"]}"'
-        call = time.monotonic_ns()
+        call, may_be_done = time.monotonic_ns(), False
         while True:
             answered = self.ask("PATCH", food, json={"stock": asked["value"]}, headers=headers)
+            if answered == NOT_DONE:
+                if not may_be_done:
+                    return True  # it stays out of the history, which is not linearizable if its value is ever seen
+                answered = None
+            may_be_done = True
             if answered is not None or time.monotonic_ns() > call + PATIENCE_S[self.number] * 10**9:
                 break
         self.note(food, call, asked, answered or "unknown")
@@ -191,6 +197,7 @@ def test_what_one_copy_would_answer_is_linearizable(judge, tmp_path, history):
     pytest.param([write(WRITTEN), read(12, 2, 7), read(18, 1, 0)], id="a read of less than another one before"),
     pytest.param([write("unknown"), read(30, 2, 7), read(40, 1, 0)], id="a write that is lost after it was seen"),
     pytest.param([write(WRITTEN), read(30, 3, 7)], id="a write that was carried out twice"),
+    pytest.param([read(30, 2, 7)], id="a write that is seen after it was refused for certain"),
     pytest.param([write(WRITTEN, **{"if": 3})], id="a write in spite of its condition"),
 ])
 def test_what_no_single_copy_would_answer_is_not_linearizable(judge, tmp_path, history):

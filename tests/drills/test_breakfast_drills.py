@@ -111,8 +111,7 @@ def test_delivery_stopped(make_node, crash):
     if crash:
         node.kill9()
         node.start()
-    if node.context("delivery").state() != "running":
-        node.context("delivery").start()
+    node.context("delivery").start()
     wait_until(lambda: {o["status"] for _, o in all_rows(node, "orders")} == {"Delivery Start"}, 30, "every order is on its way")
     chains_are_whole(node)
     shipped = collections.Counter(e["orderId"] for e in all_events(node, type="Shipped"))

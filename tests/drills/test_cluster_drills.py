@@ -39,6 +39,17 @@ def test_any_node_answers_and_sees_what_was_answered_before(cluster, phone):
     assert "led by" in told and "follower" in told and "(asked)" in told
 
 
+def test_a_stopped_context_stays_stopped_under_the_next_leader(cluster):
+    leader, other = cluster.leader(), cluster.followers()[0]
+    leader.context("payment").stop()
+    leader.kill9()
+    wait_until(lambda: other.get("/actuator/contexts", headers=other.as_manager).ok, 30, "the next leader")
+    refused = other.post("/orders", json=order_body()).json()
+    assert (refused["outcome"], refused["detail"]) == ("not-done", "The context 'payment' is stopped; try again when it runs.")
+    other.context("payment").start()
+    place(other)
+
+
 def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
     for round_number in range(3):
         leader, followers = cluster.leader(), cluster.followers()

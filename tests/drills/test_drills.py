@@ -78,8 +78,8 @@ def test_drink_stopped_through_a_crash(make_node, phone):
     set_status(node, f"/orders/{orders[0]}", "OrderCanceled")
     node.kill9()
     node.start()
-    if node.context("drink").state() != "running":
-        node.context("drink").start()
+    assert node.context("drink").state() == "stopped"
+    node.context("drink").start()
     chains_are_whole(node)
     assert total(node, "drinks") == 50
     wait_until(lambda: node.get(f"/payments/{orders[0]}").json()["status"] == "PaymentCanceled", what="the canceled order is settled")

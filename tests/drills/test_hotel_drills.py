@@ -87,8 +87,7 @@ def test_a_booking_that_fails_does_not_keep_the_room(make_node, settings):
     node.stop()
     node.settings = {}
     node.start()
-    if node.context("pay").state() != "running":
-        node.context("pay").start()
+    node.context("pay").start()
     nothing_under_way(node)
     assert node.post("/books", json=booking).status_code == 201
     assert node.post("/books", json=booking).status_code == 409
@@ -123,8 +122,7 @@ def test_alarm_stopped(make_node, crash):
     if crash:
         node.kill9()
         node.start()
-    if node.context("alarm").state() != "running":
-        node.context("alarm").start()
+    node.context("alarm").start()
     wait_until(lambda: total(node, "notifications") == 4 * len(bookings) + 2 * len(bookings[::10]), what="every notification")
     chains_are_whole(node)
     each = collections.Counter((n["bookId"], n["to"], n["text"]) for _, n in all_rows(node, "notifications"))

@@ -80,8 +80,7 @@ def test_receipt_stopped(make_node, crash):
     if crash:
         node.kill9()
         node.start()
-    if node.context("receipt").state() != "running":
-        node.context("receipt").start()
+    node.context("receipt").start()
     wait_until(lambda: total(node, "receipts") == len(reservations), 30, "the receipts")
     chains_are_whole(node)
     told = collections.Counter(e["preReservationId"] for e in all_events(node, type="ReceiptCreated"))

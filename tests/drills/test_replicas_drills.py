@@ -174,18 +174,22 @@ def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(m
 
 
 def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
-    """n1 is all that cluster.join names. It would found whatever it has no data of."""
-    cluster = make_cluster(FIVE[:2], shards=2, replicas=1, founders=1)
-    n1, n2 = cluster.nodes.values()
+    """n1 and n2 are all that cluster.join names. They would found whatever they have no data of."""
+    cluster = make_cluster(FIVE[:3], shards=3, replicas=1, founders=2)
+    n1, n2, n3 = nodes = cluster.nodes.values()
     orders = [place(n1, phone) for phone in PHONES]
-    n2.launch()
-    wait_until(lambda: (on_disk(n1), on_disk(n2)) == ({0}, {1}), 60, "a shard has moved")
+    n3.launch()
+    wait_until(lambda: [on_disk(node) for node in nodes] == [{0}, {1}, {2}], 60, "a shard has moved")
     cluster.end()
     n1.launch()
-    wait_until(lambda: (cluster.status(n1) or {"shards": [{}]})["shards"][0].get("leader") == "n1", 30, "n1 leads what it has")
+    n2.launch()
+
+    def leaders():
+        return [shard["leader"] for shard in (cluster.status(n1) or {"shards": []})["shards"]]
+    wait_until(lambda: leaders()[:2] == ["n1", "n2"], 30, "they lead what they have")
     assert n1.get("/orders").status_code == 503
-    assert not n1.is_ready() and wait_until(lambda: cluster.status(n1), 30)["shards"][1]["leader"] == ""
-    n2.start()
+    assert not n1.is_ready() and wait_until(leaders, 30)[2] == ""
+    n3.start()
     wait_until(n1.is_ready, 30)
     assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
 

@@ -93,8 +93,7 @@ def test_stopped_through_a_crash(make_node, name):
     missions = achieve_many(node, 50)
     node.kill9()
     node.start()
-    if node.context(name).state() != "running":
-        node.context(name).start()
+    node.context(name).start()
     chains_are_whole(node, len(missions))
 
 

@@ -150,3 +150,9 @@ def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
         assert drink_of(node, orders[1])
         assert listed(node, "deadletters") == []
         assert {number % 3 for number, _ in all_rows(node, "drinks")} == {1}
+
+
+def test_a_node_with_shards_becomes_a_zombie_when_it_says_so(tmp_path):
+    with leader_of_three_shards(tmp_path, FAULTS) as node:
+        assert node.get("/makeZombie", headers=node.as_manager).text == "zombie\n"
+        assert node.get("/isHealthy").status_code == 500

@@ -12,7 +12,7 @@ use_python_clients()
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "long: only ./test.sh --all runs it")
+    config.addinivalue_line("markers", "long: only ./test.sh --soak runs it")
 
 
 @pytest.fixture

@@ -28,6 +28,7 @@ struct asked {
   bool keyed = false;                     ///< under an Idempotency-Key of its own
   std::optional<std::uint64_t> if_match;  ///< the version that it must meet
   int sent = 0;
+  int refused = 0;           ///< so many of these were answered with `outcome: not-done`
   unsigned last_status = 0;  ///< 0: never answered
   std::optional<grant> granted;
 

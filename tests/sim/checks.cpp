@@ -135,6 +135,19 @@ void check_effects_once(const final_state& end, findings& found) {
   }
 }
 
+void check_refusals(const final_state& end, findings& found) {
+  std::set<std::size_t> refused;
+  for (const auto& a : end.requests)
+    if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
+  for (const auto& r : end.journal) {
+    // Not the step of a partner, which is undone; nor a refusal that is kept as history, made and undone in one step.
+    const bool answers_request = r.causation == 0 && !r.held && (r.idempotency || !r.confirmed.empty() || r.events.size() == 1);
+    const auto number = asked::number_of(r.trace.trace_id);
+    found.expect(!answers_request || !refused.contains(number), "request ", number, " was refused for certain, and record ", r.sequence,
+                 " carries it out");
+  }
+}
+
 void check_messages_once(const final_state& end, findings& found) {
   std::map<storage::outbox_ref, int> completed;  // of all that was put
   std::map<std::pair<std::int64_t, storage::message_id>, int> fired;
@@ -270,8 +283,8 @@ void check_verify(const final_state& end, findings& found) {
 }
 
 void check_everything(const final_state& end, findings& found) {
-  for (const auto check : {check_acknowledged, check_effects_once, check_messages_once, check_order, check_folds, check_letters,
-                           check_no_dead_letters, check_books, check_verify})
+  for (const auto check : {check_acknowledged, check_effects_once, check_refusals, check_messages_once, check_order, check_folds,
+                           check_letters, check_no_dead_letters, check_books, check_verify})
     check(end, found);
 }
 

@@ -18,6 +18,8 @@ void check_exchanges(const std::vector<exchange_ptr>& all, findings& found);
 void check_acknowledged(const final_state& end, findings& found);
 /// A key was used for one record; a request that was not repeated made one thing at the most.
 void check_effects_once(const final_state& end, findings& found);
+/// A request that was refused for certain, each time that it was sent, was never carried out.
+void check_refusals(const final_state& end, findings& found);
 /// Every durable message was settled once, and was put before.
 void check_messages_once(const final_state& end, findings& found);
 /// Between each sender and receiver, messages were consumed in the order in which they were put.

@@ -96,6 +96,18 @@ TEST_CASE("checks: a granted order that is in the journal is acknowledged, one t
   CHECK(says(m.look(check_acknowledged), "but version 1 of order/1 is"));
 }
 
+TEST_CASE("checks: an order that was refused for certain and is in the journal is found") {
+  made_up m;
+  auto& a = m.ordered_by(1);
+  a.granted.reset();
+  a.refused = 1;
+  CHECK(m.look(check_refusals).empty());
+  m.order_record(1);
+  CHECK(says(m.look(check_refusals), "was refused for certain"));
+  a.sent = 2;  // one of them got no answer
+  CHECK(m.look(check_refusals).empty());
+}
+
 TEST_CASE("checks: a key that two records use, one that none uses, and a request that made two orders are found") {
   made_up m;
   m.ordered_by(1);

@@ -133,6 +133,7 @@ bool people::hear(std::int64_t now_ms) {
   transcript_.append(std::to_string(r.status)).append(" ").append(is_read(a.verb) && a.path.starts_with("/actuator") ? "" : r.body);
   transcript_.append("\n");
   expect_usual(p, a, r);
+  if (r.status >= 400 && json::parse(r.body).value("outcome", "") == "not-done") ++a.refused;
   if (is_read(a.verb))
     check_reading(p, a, r);
   else if (r.status < 300)

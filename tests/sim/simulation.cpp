@@ -93,15 +93,16 @@ class simulation {
   void live(trouble& trouble) {
     for (std::uint64_t step = 0; step < steps; ++step) {
       trouble.strike(step);
+      trouble.start_contexts();
       if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
       take_step(some_time());
     }
     trouble.end();
     people_.wish_nothing_more();
-    come_to_rest();
+    come_to_rest(trouble);
     if (out_.found.none()) {  // still all true after a recovery
       site_->restart();
-      come_to_rest();
+      come_to_rest(trouble);
     }
     look();
   }
@@ -136,13 +137,14 @@ class simulation {
 
   std::string rest_lacks() { return people_.content() ? site_->rest_lacks() : "somebody still waits"; }
   // Faults have ceased: within a bound of virtual time nothing is left to do. Pauses grow while there are only timers to wait for.
-  void come_to_rest() {
+  void come_to_rest(trouble& trouble) {
     constexpr milliseconds shortest{1}, longest{30000};
     const auto limit_ms = site_->now_ms() + rest_limit.count();
     const auto steps_limit = out_.steps + rest_steps_max;
     auto lacks = rest_lacks();
     for (auto pause = shortest; !lacks.empty() && site_->does_not_start().empty() && site_->now_ms() < limit_ms && out_.steps < steps_limit;
          lacks = rest_lacks()) {
+      trouble.start_contexts();
       pause = !people_.content() || site_->works() ? shortest : std::min(pause * 2, longest);
       take_step(pause);
     }

@@ -88,9 +88,19 @@ bool trouble::stop_context(testing::virtual_node& n, const fault& f) {
   const auto name = n.system().contexts[f.pick % n.system().contexts.size()].name;
   n.node().switch_context(name, false, [](std::optional<rejection>) {});
   last(f, [this, name] {
-    if (auto* now = whom_.acting()) now->node().switch_context(name, true, [](std::optional<rejection>) {});
+    to_start_->push_back(name);
+    start_contexts();
   });
   return true;
+}
+
+void trouble::start_contexts() {
+  auto* const n = to_start_->empty() ? nullptr : whom_.acting();
+  if (n == nullptr) return;
+  for (const auto& name : std::exchange(*to_start_, {}))
+    n->node().switch_context(name, true, [again = to_start_, name](const std::optional<rejection>& why) {
+      if (why) again->push_back(name);
+    });
 }
 
 namespace {

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <string>
 #include <vector>
 
 #include "tests/sim/fault.hpp"
@@ -18,6 +20,8 @@ class trouble {
   void strike(std::uint64_t step);
   /// Nothing strikes any more, and what lasts ends now.
   void end();
+  /// A context stays stopped until it is started, so this asks again where a node ended before it had answered. Call it at each step.
+  void start_contexts();
   /// Those that met somebody.
   const fault_list& struck() const noexcept { return struck_; }
 
@@ -38,6 +42,7 @@ class trouble {
   std::size_t next_ = 0;  // in faults_
   fault_list waiting_, struck_;
   std::vector<lasting> lasting_;
+  const std::shared_ptr<std::vector<std::string>> to_start_ = std::make_shared<std::vector<std::string>>();  // contexts
 };
 
 }  // namespace crema::sim

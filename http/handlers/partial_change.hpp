@@ -1,0 +1,15 @@
+// An operator's change that went to every shard, and did not end alike in all of them. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "behaviors/core/front_door.hpp"
+#include "http/message/problem.hpp"
+
+namespace crema::http {
+
+/// `answers`: by shard. Nothing if every shard carried it out, or if none did for certain: then one answer speaks for all.
+std::optional<problem> partial_change(const std::vector<result<node_answer>>& answers);
+
+}  // namespace crema::http

@@ -1,0 +1,37 @@
+#include "http/handlers/partial_change.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace crema::http::partial_change_test {
+
+namespace {
+
+result<node_answer> carried_out() { return node_answer{204, {}, {}, {}}; }
+result<node_answer> refused(const rejection& why) {
+  request r;
+  r.verb = method::remove;
+  const auto answer = render(why, r);
+  return node_answer{answer.status, {}, {}, answer.body};
+}
+
+}  // namespace
+
+TEST_CASE("partial change: given shards that all carried it out, or all refused it, then there is none") {
+  CHECK_FALSE(partial_change({carried_out(), carried_out()}));
+  CHECK_FALSE(partial_change({refused(rejection::conflict("It runs.")), rejection::stopped("No leader.")}));
+}
+
+TEST_CASE("partial change: given one shard that refused, then the answer names those that did not") {
+  const auto p = partial_change({carried_out(), refused(rejection::overloaded("Ask again.")), carried_out()}).value();
+  CHECK(p.code == problem_code::partly_done);
+  CHECK(kind_of(p.code).outcome == completion::unknown);
+  CHECK(p.detail == "It was carried out in these shards: 0, 2. Shard 1: Ask again.");
+}
+
+TEST_CASE("partial change: given a refusal beside an unknown outcome, then the outcome is unknown") {
+  const auto lost = rejection::outcome_unknown("No answer came");
+  for (const auto& unknown : {result<node_answer>(lost), refused(lost), refused(rejection::internal("A bug."))})
+    CHECK(partial_change({refused(rejection::conflict("It runs.")), unknown}).value().code == problem_code::outcome_unknown);
+}
+
+}  // namespace crema::http::partial_change_test

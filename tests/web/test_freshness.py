@@ -1,0 +1,201 @@
+"""Within two heartbeats a page is current, or says that it is not. On a phone, by touch, with the token of each role."""
+
+import pytest
+from chromium import PHONE
+from crema import order_body
+from people import People
+from playwright.sync_api import expect
+from stalling_proxy import StallingProxy
+
+HEARTBEAT = {"http.sseHeartbeatMs": 1000}
+STAY = {"roomId": 1, "price": 2000, "hostId": 2, "guestId": 7, "startDate": "2099-01-01", "endDate": "2099-01-03"}
+ROOM = [("/rooms", {"price": 1000, "hostId": 2})]
+KITCHEN = [("/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500}), ("/customers", {"name": "Kim", "address": "Seoul"})]
+TOAST = ("/orders", {"qty": 1, "foodcaltalogid": 1, "customerid": 1})
+COFFEE = ("/orders", order_body())
+
+# A reader → claims, page, what is there first, what somebody else does, and what stands on the page once for each time.
+READERS = {
+    "cafeteria customer": ({"phoneNumber": "01012345678"}, "my-orders", [], COFFEE, "li.order"),
+    "cafeteria barista": ({}, "barista", [], COFFEE, ".a-drink"),
+    "cafeteria manager": ({}, "barista", [], COFFEE, ".a-drink"),
+    "cafeteria operator": ({}, "console/faults", [], ("/actuator/faults", {"target": "payment", "kind": "slow", "delayMaxMs": 1}), "td button"),
+    "hotel guest": ({"guestId": 7}, "stays", ROOM, ("/books", STAY), "li.card h2"),
+    "hotel host": ({"hostId": 2}, "host", ROOM, ("/books", STAY), "li.card h2"),
+    "rewards customer": ({"customerId": 7}, "wallet", [], ("/missions", {"customerId": 7, "status": "Achieved"}), ".reward"),
+    "breakfast customer": ({"customerid": 1}, "my-orders", KITCHEN, TOAST, "li.card"),
+    "breakfast rider": ({}, "delivery", KITCHEN, TOAST, "li .what"),
+    "preorder customer": ({"userId": 7}, "reservations", [], ("/preReservations", {"userId": 7, "cardNo": "1234567890129876"}), "li.card"),
+}
+
+
+class Shop:
+    """A node that asks for tokens."""
+
+    def __init__(self, make_node, directory, system, settings):
+        self.people = People(directory)
+        self.node = make_node({**self.people.settings, **HEARTBEAT, **settings}, system=system)
+        self.staff = {role: {"Authorization": f"Bearer {self.people.token(role)}"} for role in ("manager", "operator")}
+
+    def ask(self, path, body=None, method="POST"):
+        answer = self.node.request(method, path, json=body, headers=self.staff["operator" if path.startswith("/actuator") else "manager"])
+        assert answer.ok, answer.text
+
+    def sign_in(self, page, role, **claims):
+        page.get_by_label("Token").fill(self.people.token(role, **claims))
+        page.get_by_role("button", name="Sign in with this token").tap()
+        expect(page.get_by_label("Token")).to_have_count(0)
+        return page
+
+    def revoke(self, page):
+        """The node then answers as it does when a token has expired."""
+        [cookie] = page.context.cookies()
+        assert self.node.delete("/session", headers={"Cookie": f"{cookie['name']}={cookie['value']}", "Crema-Page": "1"}).ok
+
+
+@pytest.fixture
+def open_shop(make_node, tmp_path):
+    own = {
+        "breakfast": {"breakfast.autoShip": "false"},
+        "cafeteria": {"faults.enabled": "true", "http.managementToken": "drill"},
+        "hotel": {"hotel.rejectOverlaps": "false"},
+    }
+    return lambda system="cafeteria": Shop(make_node, tmp_path, system, own.get(system, {}))
+
+
+@pytest.fixture
+def on_phone(visit):
+    return lambda node, path, **options: visit(node, path, size=PHONE, has_touch=True, is_mobile=True, **options)
+
+
+def warning(page):
+    return page.get_by_text("this page is not up to date")
+
+
+def expired(page):
+    return page.get_by_role("heading", name="Your sign-in has expired")
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_each_role_sees_what_is_new_or_is_told_why_not(open_shop, on_phone, reader):
+    (system, role), (claims, path, first, change, shown) = reader.split(), READERS[reader]
+    shop = open_shop(system)
+    for made in first:
+        shop.ask(*made)
+    page = shop.sign_in(on_phone(shop.node, path), role, **claims)
+    expect(page.locator("main .empty:visible").first).to_be_visible()
+    shop.ask(*change)
+    expect(page.locator(shown)).to_have_count(1)
+
+    shop.revoke(page)
+    expect(expired(page)).to_be_in_viewport()
+    expect(page.locator(shown)).to_be_hidden()
+    shop.ask(*change)
+    shop.sign_in(page, role, **claims)
+    expect(page.locator(shown)).to_have_count(2)
+
+    shop.node.kill9()
+    expect(warning(page)).to_be_in_viewport()
+    shop.node.start()
+    expect(warning(page)).to_have_count(0)
+
+
+def test_an_expired_token_is_renewed_in_place_in_all_tabs(open_shop, on_phone, check_accessibility):
+    shop = open_shop()
+    page = on_phone(shop.node, "set-up")
+    board = on_phone(shop.node, "barista", beside=page)
+    expect(board.get_by_label("Token")).to_be_visible()
+    shop.sign_in(page, "manager")
+    page.get_by_label("Product").fill("half typed")
+    shop.revoke(page)
+    expect(expired(page)).to_be_visible()
+    expect(expired(board)).to_be_visible()
+    check_accessibility(page)
+    shop.sign_in(page, "manager")
+    expect(page.get_by_label("Product")).to_have_value("half typed")
+    shop.ask(*COFFEE)
+    expect(board.locator(".a-drink")).to_be_visible()
+
+    shop.revoke(page)
+    shop.sign_in(page, "manager", sub="somebody else")
+    expect(page.get_by_label("Product")).to_have_value("")
+
+
+def test_a_stream_that_a_proxy_stalls_is_noticed_and_replaced_by_reads(open_shop, on_phone, check_accessibility):
+    shop = open_shop()
+    with StallingProxy(shop.node) as proxy:
+        page = shop.sign_in(on_phone(proxy, "barista"), "barista")
+        shop.ask(*COFFEE)
+        expect(page.locator(".a-drink")).to_have_count(1)
+        proxy.flowing.clear()
+        expect(warning(page)).to_be_in_viewport()
+        shop.ask(*COFFEE)
+        expect(page.locator(".a-drink")).to_have_count(2)
+        check_accessibility(page)
+        proxy.flowing.set()
+        expect(warning(page)).to_have_count(0)
+
+
+def test_a_tab_takes_the_stream_from_one_that_is_frozen(open_shop, on_phone):
+    shop = open_shop()
+    first = shop.sign_in(on_phone(shop.node, "barista"), "barista")
+    expect(first.get_by_text("No new orders.")).to_be_visible()
+    debugger = first.context.new_cdp_session(first)
+    debugger.send("Debugger.enable")
+    debugger.send("Debugger.pause")
+    with first.context.expect_event("request", lambda request: "follow=true" in request.url and request.frame.page is not first):
+        second = on_phone(shop.node, "barista", beside=first)
+    expect(warning(second)).to_have_count(0)
+    debugger.send("Debugger.disable")
+    shop.ask(*COFFEE)
+    for page in (first, second):
+        expect(page.locator(".a-drink")).to_be_visible()
+
+
+NOTE_TONES = """() => {
+  window.tones = [];
+  const { start } = OscillatorNode.prototype;
+  OscillatorNode.prototype.start = function (at) { tones.push(this.frequency.value); start.call(this, at); };
+}"""
+
+
+@pytest.mark.parametrize("reader, cancel", [
+    ("cafeteria barista", ("/orders/1", {"status": "OrderCanceled"}, "PATCH")),
+    ("breakfast rider", ("/orders/1", None, "DELETE")),
+], ids=["barista", "rider"])
+def test_a_cancel_has_a_sound_of_its_own(open_shop, on_phone, reader, cancel):
+    (system, role), (_, path, first, order, _) = reader.split(), READERS[reader]
+    shop = open_shop(system)
+    for made in first:
+        shop.ask(*made)
+    page = on_phone(shop.node, path)
+    page.evaluate(NOTE_TONES)
+    with page.expect_response("**/events?context=*"):
+        shop.sign_in(page, role)
+    page.get_by_role("heading", level=1).tap()
+    expect(page.get_by_text("Tap anywhere once")).to_be_hidden()
+    shop.ask(*order)
+    expect(page.locator("li .what")).to_be_visible()
+    shop.ask(*cancel)
+    expect(page.get_by_text("Order #1 was canceled.")).to_be_in_viewport()
+    assert page.evaluate("tones") == [1318, 1046, 523, 440, 349]
+
+
+def test_a_phone_shows_what_a_tap_has_done(open_shop, on_phone):
+    shop = open_shop()
+    shop.ask("/shops", {"currency": "EUR"})
+    for number in range(13):
+        shop.ask("/products", {"productName": f"Tea {number}", "price": 200})
+    owner = shop.sign_in(on_phone(shop.node, "set-up"), "manager")
+    owner.get_by_label("Product").fill("Scone")
+    for typed, told in {"3,500": "Type 3500 or 3.500", "3,50": "Scone is on the menu, for €3.50."}.items():
+        owner.get_by_label("Price (EUR)").fill(typed)
+        owner.get_by_role("button", name="Add to the menu").tap()
+        expect(owner.get_by_text(told)).to_be_in_viewport()
+
+    guest = shop.sign_in(on_phone(shop.node, ""), "customer", phoneNumber="01012345678")
+    expect(guest.get_by_text("places no sample order")).to_be_visible()
+    guest.get_by_role("link", name="Shop").tap()
+    guest.get_by_label("Scone").tap()
+    guest.get_by_role("button", name="Order and pay €3.50").tap()
+    expect(guest.get_by_text("Order #1 is placed: Scone × 1.")).to_be_in_viewport()
