@@ -8,6 +8,7 @@
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/history.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {
@@ -120,6 +121,7 @@ void make_replica(const replica_parts& parts, const members& who, std::string_vi
   append_note(*log, {number, {term, 0, index}}, index + 1);
   log->sync();
   const auto tx = state->write();
+  if (storage::is_backup(*tx)) storage::begin_history(*tx, parts.storage.new_log_id);
   storage::put_place(*tx, {parts.storage.new_log_id, index, false});
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id, number}));
@@ -127,18 +129,26 @@ void make_replica(const replica_parts& parts, const members& who, std::string_vi
   tx->commit();
 }
 
-void make_only_member(replica_parts parts) {
+void make_only_member(replica_parts parts, const std::function<void(storage::transaction&)>& first) {
   struct : storage::commit_order {
-    void commit(std::string_view) override {}
-  } no_transactions;
+    replica* of = nullptr;
+    void commit(std::string_view changes) override {
+      of->propose(changes, [](proposal_result) {});
+      of->advance();  // it is its own majority
+    }
+  } at_once;
   parts.only_member = true;
-  parts.order = &no_transactions;
+  parts.order = &at_once;
   parts.send = [](const outgoing&) {};
   parts.on_read = [](const read_state&) {};
   replica alone(std::move(parts));
   alone.agreement().campaign();
   alone.advance();
   if (!alone.is_ready_to_lead()) throw std::logic_error("the only member of a cluster does not lead it");
+  at_once.of = &alone;
+  const auto tx = alone.state().write();
+  first(*tx);
+  tx->commit();
 }  // closing it writes the members, and all of the log, to the state
 
 replica::replica(replica_parts parts) : parts_(std::move(parts)) {

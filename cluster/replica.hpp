@@ -100,8 +100,9 @@ struct replica_parts {
 void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes = {});
 
 /// For a cluster that has lost a majority of its nodes for good: makes this replica the only member, with all that is in its log. What the
-/// others had acknowledged without it is lost, and they cannot come back: it is another cluster from now on. Throws storage_error.
-void make_only_member(replica_parts parts);
+/// others had acknowledged without it is lost, and they cannot come back: it is another cluster from now on. `first` makes that
+/// cluster's first commit. Throws storage_error.
+void make_only_member(replica_parts parts, const std::function<void(storage::transaction&)>& first);
 
 /// What is in the directory of a replica that does not run, to be read only: all of its log, though others may not have agreed to the last
 /// entries. nullptr: it has no replica. Throws storage_error as the replica would.

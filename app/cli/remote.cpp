@@ -150,6 +150,7 @@ outbound::request remote::request(const char* method, const std::string& target,
 outbound::answer remote::send(outbound::request r, const std::function<void(std::string_view)>& on_piece) const {
   std::string body;
   unsigned status_of_body = 0;  // a redirect may have a body too, which is no part of the answer
+  const bool changes = r.method != "GET";
   auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
     if (std::exchange(status_of_body, status) != status) body.clear();
     if (status < 300 && on_piece) return on_piece(piece);
@@ -157,7 +158,9 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
     body += piece.substr(0, body_bytes_max - body.size());
   });
   if (!a.connected && a.status == 0) throw unreachable("No crema answers at " + url_ + " (" + a.trouble + "). Start one with: crema serve");
-  if (!a.trouble.empty()) throw unreachable("The connection to " + url_ + " ended before the answer did (" + a.trouble + ")");
+  if (!a.trouble.empty())
+    throw unreachable("The connection to " + url_ + " ended before the answer did (" + a.trouble + ")" +
+                      (changes && a.sent ? ". The command may have been carried out: check that before you repeat it." : ""));
   if (a.status == status_of_body) a.body = std::move(body);
   return a;
 }

@@ -7,6 +7,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "app/commands/clustered_system.hpp"
+#include "app/commands/recovery.hpp"
 #include "base/process/process.hpp"
 #include "base/tls/development_certificates.hpp"
 #include "behaviors/systems.hpp"
@@ -20,6 +21,7 @@
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/history.hpp"
 #include "storage/tables/queries.hpp"
 
 namespace crema::commands {
@@ -67,18 +69,27 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
 }
 
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
-bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, bool yes) {
+bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, const system_declaration& system, bool yes) {
   options.state.read_only = !yes;
-  const auto state = storage::open_state_store(directory, options);
+  auto state = storage::open_state_store(directory, options);
   const auto log = storage::log_directory_of(directory);
   const auto loss = storage::find_loss(*state, log);
   if (!loss) return true;
   std::cerr << storage::to_text(*loss);
-  if (yes)
-    storage::accept_loss(*state, log, *loss, directory / "log.lost");
-  else
+  if (!yes) {
     std::cerr << "Nothing was changed. 'crema verify --repair --yes' cuts the log there; take a copy of the directory first.\n";
-  return yes;
+    return false;
+  }
+  storage::accept_loss(*state, log, *loss, directory / "log.lost");
+  state.reset();
+  const auto kept = storage::open_node_store(directory, options);
+  if (!kept->read()->get(storage::table::meta, "history")) return true;  // nothing is left: the next start begins one
+  storage::check_whole(*kept, system);
+  const auto tx = kept->write();
+  storage::begin_history(*tx, process::random_number());
+  tx->commit();
+  std::cerr << "The events have a new history, as lost offsets and numbers are given out again.\n";
+  return true;
 }
 
 // What is only read may be on a medium that cannot be written. A directory that is not there is a typing mistake, not a new store.
@@ -97,10 +108,10 @@ int verify_shard(const cli::verify_options& options, const std::filesystem::path
                                    "node. It gets a copy of the others' data.");
     return say(storage::verify(*replica, find_system(options.system)));
   }
-  if (options.repair && !repair_log(directory, store_options, options.yes)) return cli::failed;
+  const auto system = find_system(options.system);
+  if (options.repair && !repair_log(directory, store_options, system, options.yes)) return cli::failed;
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
-  const auto system = find_system(options.system);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system) : storage::verify(*store, system));
 }
 
@@ -166,8 +177,9 @@ int recover(const config::values& settings, bool yes) {
   }
   auto store = store_options_of(settings);
   store.state.must_exist = true;
-  for (const auto& shard : all_shards_in(directory)) cluster::make_only_member(replica_parts_of(shard, store));
-  std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n";
+  recover_shards(all_shards_in(directory), store);
+  std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n"
+            << "Its events have a new history, as lost offsets and numbers are given out again.\n";
   return cli::ok;
 }
 

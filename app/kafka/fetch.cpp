@@ -26,7 +26,7 @@ error check_partition(const named_topic& t, std::int64_t partition, seen_partiti
 
 // False: the answer is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
-  std::vector<record_batch> batches(wanted.size());
+  std::vector batches(wanted.size(), record_batch(r.at.events.systems()[wanted.front()->of->system].door->history()));
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto take = [&p = *wanted[i], &batch = batches[i], &room](const feed::partition_event& e) {

@@ -245,6 +245,30 @@ void offset_commit(const request_ptr& r) {
   events.groups().commit(text_at(r->body, "group_id"), entries, on_feed_thread(*r, tell));
 }
 
+void offset_delete(const request_ptr& r) {
+  const auto name = text_at(r->body, "group_id");
+  const auto g = find_group(*r, name, group_error::group_id_not_found);
+  if (g.is == nullptr) return r->answer({{"error_code", g.why}});
+  tree topics;
+  std::vector<feed::coordinator::commit_entry> entries;
+  for (const auto& t : r->body["topics"]) {
+    const auto found = find_topic(*r, text_at(t, "name"));
+    const bool is_read = found.is != nullptr && g.is->is_reading(*found.is);
+    tree partitions;
+    for (const auto& p : t["partitions"]) {
+      const auto& index = p["partition_index"];
+      auto why = found.error_of(index.get<std::int64_t>());
+      if (why == error::none && is_read) why = error::group_subscribed_to_topic;
+      if (why == error::none) entries.push_back({found.is, index.get<std::uint32_t>(), std::nullopt});
+      partitions.push_back({{"partition_index", index}, {"error_code", why}});
+    }
+    topics.push_back({{"name", t["name"]}, {"partitions", std::move(partitions)}});
+  }
+  r->at.events.groups().commit(name, entries, on_feed_thread(*r, [r, topics](group_error why) {
+                                 r->answer(why == group_error::none ? tree{{"topics", topics}} : tree{{"error_code", why}});
+                               }));
+}
+
 void offset_fetch(const request_ptr& r) {
   tree groups;
   if (r->version < 8) groups.push_back(offsets_of(*r, r->body));

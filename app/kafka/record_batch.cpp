@@ -26,6 +26,11 @@ class decimal_digits {
   const char* end_;
 };
 
+void set_offset(std::string& place, std::uint64_t offset) {
+  place.resize(place.rfind('-') + 1);
+  place.append(decimal_digits(offset).text());
+}
+
 // A record is written twice: first only to learn its size, which stands before it.
 struct size_counter {
   std::size_t size = 0;
@@ -61,7 +66,9 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
   }
   value_.clear();
   http::append_event(value_, system, stored);
-  const decimal_digits key(stored.id), position(stored.offset), causation(e.causation);
+  const decimal_digits key(stored.id);
+  set_offset(position_, stored.offset);
+  set_offset(causation_, e.causation);
   const traceparent_text traceparent(stored.trace);
   const auto write = [&](auto& out) {
     const auto pair = [&](std::string_view name, std::string_view text) {
@@ -76,9 +83,9 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
     pair(key.text(), value_);
     out.number(e.causation != 0 ? 4 : 3);
     pair("type", stored.event.type().name);
-    pair("position", position.text());
+    pair("position", position_);
     pair("traceparent", traceparent.whole());
-    if (e.causation != 0) pair("causation", causation.text());
+    if (e.causation != 0) pair("causation", causation_);
   };
   size_counter counted;
   write(counted);

@@ -12,6 +12,9 @@ namespace crema::kafka {
 
 class record_batch {
  public:
+  /// `history`: of the events' positions.
+  explicit record_batch(std::string_view history) : position_(std::string(history) + "-"), causation_(position_) {}
+
   /// Offsets follow each other. Returns how many bytes the batch has grown.
   std::size_t add(const system_declaration& system, const feed::partition_event& e);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
@@ -23,6 +26,7 @@ class record_batch {
  private:
   std::string bytes_;  // room for the header, then the records
   std::string value_;
+  std::string position_, causation_;  // the history and a hyphen, then the latest offset
   std::uint64_t first_offset_ = 0;
   std::int64_t count_ = 0, first_ms_ = 0, newest_ms_ = 0;
 };

@@ -76,26 +76,43 @@ std::string judge(request& r) {
   return refused != nullptr ? "The token or API key does not count. " + refused->detail : "";
 }
 
-// Version 0 goes on outside of the protocol, as before Kafka 1.0. It is listed because librdkafka looks for it.
 void sasl_handshake(const request_ptr& r) {
   const auto wanted = text_at(r->body, "mechanism");
-  auto why = wanted == plain || wanted == oauth_bearer ? error::none : error::unsupported_sasl_mechanism;
-  if (r->version == 0) why = error::unsupported_version;
+  const bool is_known = wanted == plain || wanted == oauth_bearer;
+  if (!is_known) r->warn("Its SASL mechanism is not supported; set sasl.mechanism to PLAIN or OAUTHBEARER.");
   r->from->mechanism = wanted;
-  r->answer({{"error_code", why}, {"mechanisms", tree::array({plain, oauth_bearer})}}, why != error::none);
+  r->from->sends_bare_token = r->version == 0;
+  r->answer(
+      {{"error_code", is_known ? error::none : error::unsupported_sasl_mechanism}, {"mechanisms", tree::array({plain, oauth_bearer})}},
+      !is_known);
+}
+
+// Ends the exchange that a handshake began. Empty: the client is let in.
+std::string sign_in(request& r, std::string_view message) {
+  r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
+  auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER." : judge(r);
+  if (why.empty()) return why;
+  note_refusal(r, 401, {});
+  r.warn(why);
+  return why;
+}
+
+// As before Kafka 1.0: the answer is an empty frame, and a refusal is the end of the connection.
+void take_bare_token(request& r, std::string_view frame) {
+  static constexpr char empty_frame[4] = {};
+  r.name = "SaslHandshake";
+  if (sign_in(r, frame).empty())
+    std::exchange(r.send, nullptr)({.bytes = {{std::shared_ptr<void>(), empty_frame}, sizeof empty_frame}, .is_let_in = true});
 }
 
 void sasl_authenticate(const request_ptr& r) {
-  const auto mechanism = std::exchange(r->from->mechanism, {});
-  if (mechanism.empty())
-    return r->answer({{"error_code", error::illegal_sasl_state}, {"error_message", "Send SaslHandshake first."}}, true);
-  r->from->token = token_in(text_at(r->body, "auth_bytes"), mechanism);
-  const auto why =
-      r->from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER." : judge(*r);
-  if (!why.empty()) {
-    note_refusal(*r, 401, {});
-    return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
+  if (r->from->mechanism.empty()) {
+    constexpr const char* why = "Send SaslHandshake first.";
+    r->warn(why);
+    return r->answer({{"error_code", error::illegal_sasl_state}, {"error_message", why}}, true);
   }
+  if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes")); !why.empty())
+    return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
   // Clients come again with a new token before this time. Some count it in 32 bits.
   constexpr std::int64_t lifetime_s_max = 86'400;
   const auto left_s = r->who ? std::clamp<std::int64_t>(r->who->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
@@ -104,37 +121,51 @@ void sasl_authenticate(const request_ptr& r) {
 
 // ---- the nodes as brokers. Each answers for every partition; clients are sent to the leader of its shard, which has events first.
 
-struct listening_node {
-  std::string address;
+// FNV-1a of the node's name, so that all nodes agree, also about one that is down. Java's client counts a coordinator's id down from 2^31,
+// so ids stay below 2^30.
+std::int32_t broker_id(std::string_view name) noexcept {
+  std::uint32_t hash = 2166136261U;
+  for (const auto c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 16777619U;
+  return static_cast<std::int32_t>(hash % 1'000'000'000U);
+}
+
+// Of the shard's replicas, as this node knows them. Null: the node stands alone.
+tree status_of(const feed::event_feed& events, std::uint32_t shard) {
+  auto& whole = *events.systems().front().door;
+  return whole.others() == nullptr ? tree() : (whole.shards().empty() ? whole : *whole.shards()[shard]).inspect("cluster");
+}
+
+bool votes(const tree& member) { return member.at("role") == "leader" || member.at("role") == "follower"; }
+bool has_replica(const tree& member) { return votes(member) || member.at("role") == "learner"; }
+
+struct live_node {
+  std::string name;     // its address, where it stands alone
+  std::string address;  // empty: it is no broker
   std::vector<std::uint32_t> leads;
 
-  // FNV-1a, so that all nodes agree without a word. Java's client counts a coordinator's id down from 2^31, so ids stay below 2^30.
-  std::int32_t id() const noexcept {
-    std::uint32_t hash = 2166136261U;
-    for (const auto c : address) hash = (hash ^ static_cast<std::uint8_t>(c)) * 16777619U;
-    return static_cast<std::int32_t>(hash % 1'000'000'000U);
-  }
+  std::int32_t id() const noexcept { return broker_id(name); }
   tree described() const {
     const auto colon = address.rfind(':');
     const auto host = address.starts_with('[') ? address.substr(1, colon - 2) : address.substr(0, colon);
     return {{"node_id", id()}, {"host", host}, {"port", std::stoi(address.substr(colon + 1))}};
   }
 };
-using node_list = std::vector<listening_node>;  // this one first
+using node_list = std::vector<live_node>;  // this one first
 
-const listening_node* leader_of(const node_list& nodes, std::uint32_t shard) {
+const live_node* leader_of(const node_list& nodes, std::uint32_t shard) {
   for (const auto& n : nodes)
-    if (std::ranges::count(n.leads, shard) > 0) return &n;
+    if (!n.address.empty() && std::ranges::count(n.leads, shard) > 0) return &n;
   return nullptr;
 }
 
 node_list nodes_in(const feed::event_feed& events, const std::vector<node_answer>& answers) {
-  node_list nodes{{events.kafka_address(), events.systems().front().led_shards()}};
+  const auto status = status_of(events, 0);
+  const auto address = events.kafka_address();
+  node_list nodes{{status.is_null() ? address : text_at(status, "node"), address, events.systems().front().led_shards()}};
   for (const auto& a : answers) {
     if (a.status != 200) continue;  // of a version without Kafka's protocol
     const auto told = tree::parse(a.body);
-    if (const auto address = text_at(told, "address"); !address.empty())
-      nodes.push_back({address, told.at("leads").get<std::vector<std::uint32_t>>()});
+    nodes.push_back({text_at(told, "node"), text_at(told, "address"), told.at("leads").get<std::vector<std::uint32_t>>()});
   }
   return nodes;
 }
@@ -168,12 +199,28 @@ std::set<std::string> asked_topics(const request& r) {
   return names;
 }
 
-void answer_metadata(request& r, const node_list& nodes) {
-  tree brokers, ids, topics;
-  for (const auto& n : nodes) {
-    brokers.push_back(n.described());
-    ids.push_back(n.id());
+// A node stays a replica until it is removed from the shard. It is in sync while it votes and answers.
+tree replicas_of(const tree& status, const node_list& nodes) {
+  tree all, in_sync, offline;
+  if (status.is_null()) all = in_sync = tree::array({nodes.front().id()});
+  for (const auto& member : status.is_null() ? status : status.at("nodes")) {
+    if (!has_replica(member)) continue;
+    const auto name = text_at(member, "node");
+    const bool answers = std::ranges::count(nodes, name, &live_node::name) > 0;
+    all.push_back(broker_id(name));
+    if (!answers) offline.push_back(broker_id(name));
+    if (answers && votes(member)) in_sync.push_back(broker_id(name));
   }
+  return {{"replica_nodes", std::move(all)}, {"isr_nodes", std::move(in_sync)}, {"offline_replicas", std::move(offline)}};
+}
+
+void answer_metadata(request& r, const node_list& nodes) {
+  tree brokers, topics;
+  for (const auto& n : nodes)
+    if (!n.address.empty()) brokers.push_back(n.described());
+  std::vector<tree> replicas;  // by shard
+  for (std::uint32_t shard = 0; shard < r.at.events.systems().front().shards.size(); ++shard)
+    replicas.push_back(replicas_of(status_of(r.at.events, shard), nodes));
   const auto serving = [&](std::uint32_t shard) {
     const auto* const leader = leader_of(nodes, shard);
     return (leader != nullptr ? *leader : nodes.front()).id();
@@ -181,9 +228,10 @@ void answer_metadata(request& r, const node_list& nodes) {
   for (const auto& name : asked_topics(r)) {
     const auto found = find_topic(r, name);
     tree partitions;
-    for (std::uint32_t p = 0; found.is != nullptr && p < found.is->partitions(); ++p)
-      partitions.push_back(
-          {{"partition_index", p}, {"leader_id", serving(found.is->shard_of(p))}, {"replica_nodes", ids}, {"isr_nodes", ids}});
+    for (std::uint32_t p = 0; found.is != nullptr && p < found.is->partitions(); ++p) {
+      const auto shard = found.is->shard_of(p);
+      partitions.emplace_back(replicas.at(shard)).update({{"partition_index", p}, {"leader_id", serving(shard)}});
+    }
     topics.push_back({{"error_code", found.why}, {"name", name}, {"partitions", std::move(partitions)}});
   }
   r.answer({{"brokers", std::move(brokers)},
@@ -263,6 +311,30 @@ void describe_configs(const request_ptr& r) {
   r->answer({{"results", std::move(results)}});
 }
 
+// The partitions of which this node has a replica. Each has the size 0: topics are read from the journal, and have no files of their own.
+void describe_log_dirs(const request_ptr& r) {
+  const auto& events = r->at.events;
+  std::vector<bool> is_here;  // by shard
+  for (std::uint32_t shard = 0; shard < events.systems().front().shards.size(); ++shard) {
+    const auto status = status_of(events, shard);
+    const auto is_own = [&](const tree& member) { return member.at("node") == status.at("node") && has_replica(member); };
+    is_here.push_back(status.is_null() || std::any_of(status.at("nodes").begin(), status.at("nodes").end(), is_own));
+  }
+  std::set<std::pair<std::string, std::int64_t>> asked;
+  for (const auto& t : r->body["topics"])
+    if (const auto* const known = find_topic(*r, text_at(t, "topic")).is)
+      for (const auto& p : t["partitions"]) asked.emplace(known->name, p.get<std::int64_t>());
+  tree topics;
+  for (const auto& t : events.topics().all()) {
+    tree partitions;
+    for (std::uint32_t p = 0; p < t.partitions(); ++p)
+      if (is_here.at(t.shard_of(p)) && (r->body["topics"].is_null() || asked.contains({t.name, p})))
+        partitions.push_back({{"partition_index", p}});
+    if (!partitions.empty() && may_read(*r, t)) topics.push_back({{"name", t.name}, {"partitions", std::move(partitions)}});
+  }
+  r->answer({{"results", tree::array({tree{{"log_dir", "/journal"}, {"topics", std::move(topics)}}})}});
+}
+
 // ---- which request is whose
 
 void api_versions(const request_ptr& r);
@@ -295,8 +367,10 @@ constexpr known_request known_requests[] = {
     {"CreateTopics", 19, 2, 6, create_topics},
     {"InitProducerId", 22, 0, 4, init_producer_id},
     {"DescribeConfigs", 32, 1, 4, describe_configs},
+    {"DescribeLogDirs", 35, 1, 4, describe_log_dirs},
     {"SaslAuthenticate", 36, 0, 2, sasl_authenticate, true},
     {"DeleteGroups", 42, 0, 2, delete_groups},
+    {"OffsetDelete", 47, 0, 0, offset_delete},
 };
 // clang-format on
 
@@ -369,6 +443,7 @@ named_topic find_topic(const request& r, const std::string& name) {
 }
 
 void handle(const request_ptr& r, std::string_view frame) {
+  if (std::exchange(r->from->sends_bare_token, false)) return take_bare_token(*r, frame);
   if (frame.size() < 8) return r->warn("It is too short for a request.");
   r->api = static_cast<std::int16_t>(read_big_endian(frame.substr(0, 2)));
   r->version = static_cast<std::int16_t>(read_big_endian(frame.substr(2, 2)));

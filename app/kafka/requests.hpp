@@ -52,6 +52,7 @@ enum class error : std::int16_t {
   transactional_id_authorization_failed = 53,
   sasl_authentication_failed = 58,
   fetch_session_id_not_found = 70,
+  group_subscribed_to_topic = 86,
 };
 
 /// What all connections share.
@@ -80,6 +81,7 @@ struct client {
   std::string host;
   std::string certificate_name;        ///< which it has proven to have; empty: none
   std::string mechanism;               ///< of a SASL exchange that is under way
+  bool sends_bare_token = false;       ///< next, and not in a request: as after version 0 of SaslHandshake
   std::string token;                   ///< or API key; judged anew with each request
   std::atomic<bool> has_left = false;  ///< set by the sockets' thread
   std::size_t fetches = 0;
@@ -144,6 +146,7 @@ void sync_group(const request_ptr& r);
 void heartbeat(const request_ptr& r);
 void leave_group(const request_ptr& r);
 void offset_commit(const request_ptr& r);
+void offset_delete(const request_ptr& r);
 void offset_fetch(const request_ptr& r);
 void list_groups(const request_ptr& r);
 void describe_groups(const request_ptr& r);

@@ -104,6 +104,15 @@ std::string_view error_word(CURLcode result) {
   }
 }
 
+bool is_failure_to_connect(CURLcode result) {
+  return result == CURLE_COULDNT_RESOLVE_HOST || result == CURLE_COULDNT_RESOLVE_PROXY || result == CURLE_COULDNT_CONNECT ||
+         result == CURLE_SSL_CONNECT_ERROR || result == CURLE_PEER_FAILED_VERIFICATION;
+}
+
+bool is_safe_to_repeat(const request& r) {
+  return r.method == "GET" || std::ranges::any_of(r.headers, [](const std::string& h) { return h.starts_with("Idempotency-Key: "); });
+}
+
 // A request as libcurl carries it out. It belongs to one thread at a time.
 class transfer {
  public:
@@ -147,7 +156,7 @@ class transfer {
     if (next.server() != before.server()) request_.secret_headers.clear();
     request_.url = to;
     header_bytes_ = body_bytes_ = 0;
-    header_done_ = tls_begun_ = false;
+    header_done_ = tls_begun_ = sent_ = false;
     body_.clear();
     curl_easy_setopt(easy_, CURLOPT_URL, request_.url.c_str());
     set_headers();
@@ -160,10 +169,12 @@ class transfer {
     if (thrown_) std::rethrow_exception(std::exchange(thrown_, nullptr));
     answer a;
     a.status = status();
-    a.connected = tls_begun_ || happened(CURLINFO_CONNECT_TIME_T) || happened(CURLINFO_PRETRANSFER_TIME_T);
+    a.sent = sent_;
+    a.connected = sent_ || tls_begun_ || happened(CURLINFO_CONNECT_TIME_T) || happened(CURLINFO_PRETRANSFER_TIME_T);
     if (result != CURLE_OK) {
       a.trouble = trouble_of(result);
       a.error = error_word(result);
+      if (sent_ && is_failure_to_connect(result)) a.trouble = "it was sent and got no answer, and a second connection failed: " + a.trouble;
     }
     if (const auto wait_s = info<curl_off_t>(CURLINFO_RETRY_AFTER); wait_s > 0) a.retry_after = std::chrono::seconds(wait_s);
     a.body = std::move(body_);
@@ -180,6 +191,10 @@ class transfer {
       curl_easy_setopt(easy_, CURLOPT_POSTFIELDS, request_.body.c_str());
     }
     if (request_.method != "GET" && request_.method != "POST") curl_easy_setopt(easy_, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
+    for (const auto option : {CURLOPT_FRESH_CONNECT, CURLOPT_FORBID_REUSE})
+      curl_easy_setopt(easy_, option, is_safe_to_repeat(request_) ? 0L : 1L);
+    curl_easy_setopt(easy_, CURLOPT_PREREQFUNCTION, &transfer::on_sending);
+    curl_easy_setopt(easy_, CURLOPT_PREREQDATA, this);
     curl_easy_setopt(easy_, CURLOPT_HEADERFUNCTION, &transfer::on_header);
     curl_easy_setopt(easy_, CURLOPT_HEADERDATA, this);
     curl_easy_setopt(easy_, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -261,7 +276,7 @@ class transfer {
 
   std::string doing() const {
     if (happened(CURLINFO_STARTTRANSFER_TIME_T)) return "reading the answer";
-    if (happened(CURLINFO_PRETRANSFER_TIME_T)) return "waiting for the answer";
+    if (sent_ || happened(CURLINFO_PRETRANSFER_TIME_T)) return "waiting for the answer";
     if (tls_begun_) return "shaking hands for TLS";
     return happened(CURLINFO_NAMELOOKUP_TIME_T) ? "connecting" : "looking up the name";
   }
@@ -275,6 +290,12 @@ class transfer {
       thrown_ = std::current_exception();
       return false;
     }
+  }
+
+  // What libcurl reports itself is only of its last try.
+  static int on_sending(void* self, char*, char*, int, int) {
+    static_cast<transfer*>(self)->sent_ = true;
+    return CURL_PREREQFUNC_OK;
   }
 
   static std::size_t on_read(char* bytes, std::size_t size, std::size_t n, void* self) {
@@ -328,7 +349,7 @@ class transfer {
   curl_slist* headers_ = nullptr;  // of an e-mail: its recipient
   int redirects_ = 0;
   std::size_t header_bytes_ = 0, body_bytes_ = 0, sent_bytes_ = 0;
-  bool tls_begun_ = false, header_done_ = false, too_long_ = false;
+  bool tls_begun_ = false, sent_ = false, header_done_ = false, too_long_ = false;
   std::string body_;
   std::exception_ptr thrown_;
   char error_[CURL_ERROR_SIZE] = {};

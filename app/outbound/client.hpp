@@ -4,6 +4,9 @@
 // certificate is made out to the host and comes from a CA of request::trusted. A redirect is followed where it keeps the method (307,
 // 308), redirects_max times at the most, not from https:// to http://, and to another server without request::secret_headers.
 // A connection is used again only by a request with the same trust.
+//
+// If a connection that was used before ends without an answer, libcurl sends the request again, also a POST. So only what is safe to
+// repeat gets such a connection: a GET, or a request with an Idempotency-Key.
 #pragma once
 
 #include <chrono>
@@ -76,6 +79,7 @@ struct answer {
   std::string trouble{};     ///< why there was none, or why its body is not whole, in a few words
   std::string_view error{};  ///< the same in one word of a few: "timeout"; empty: no trouble
   bool connected = false;
+  bool sent = false;                          ///< the server may have got the request, and carried it out
   std::optional<milliseconds> retry_after{};  ///< as the server wishes, in seconds or as a date
   std::string body{};                         ///< where nobody takes it piece by piece
 };

@@ -12,5 +12,4 @@ phases:
   post_build:
     commands:
       - docker push "$REPOSITORY:$CODEBUILD_RESOLVED_SOURCE_VERSION"
-      - kubectl set image statefulset/crema "crema=$REPOSITORY:$CODEBUILD_RESOLVED_SOURCE_VERSION"
-      - kubectl rollout status statefulset/crema --timeout 10m
+      - bash deploy/cloud/roll-out.sh "$REPOSITORY" "$CODEBUILD_RESOLVED_SOURCE_VERSION"

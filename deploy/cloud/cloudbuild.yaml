@@ -6,7 +6,11 @@ steps:
   - name: gcr.io/cloud-builders/docker
     args: [push, "gcr.io/$PROJECT_ID/crema:$SHORT_SHA"]
   - name: gcr.io/cloud-builders/kubectl
-    args: [set, image, statefulset/crema, "crema=gcr.io/$PROJECT_ID/crema:$SHORT_SHA"]
-    env: ["CLOUDSDK_COMPUTE_ZONE=$_ZONE", "CLOUDSDK_CONTAINER_CLUSTER=$_CLUSTER"]
+    entrypoint: bash
+    args:
+      - -c
+      - >-
+        gcloud container clusters get-credentials "$_CLUSTER" --zone "$_ZONE" &&
+        bash deploy/cloud/roll-out.sh "gcr.io/$PROJECT_ID/crema" "$SHORT_SHA"
 substitutions: { _ZONE: asia-northeast3-a, _CLUSTER: crema }
 timeout: 3600s

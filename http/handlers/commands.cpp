@@ -118,7 +118,7 @@ std::optional<problem> take_if_match(const front_door& door, const resource_entr
   const auto tags = parse_tags(r.if_match);
   if (!tags) return unreadable_tags("If-Match");
   if (tags->any) return std::nullopt;
-  const auto versions = versions_in(*tags, false);
+  const auto versions = versions_in(*tags, false, door.history());
   if (versions.size() == 1) {
     command.expected_version = versions.front();
     return std::nullopt;
@@ -136,7 +136,7 @@ std::optional<problem> take_if_none_match(const front_door& door, const resource
   const auto present = door.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
   if (tags->any) return problem{problem_code::stale, "The resource is there, and If-None-Match says that it must not be."};
-  const auto versions = versions_in(*tags, true);
+  const auto versions = versions_in(*tags, true, door.history());
   if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
   if (!command.expected_version) command.expected_version = present->version;
   return std::nullopt;
@@ -213,9 +213,9 @@ void keep_key_for(std::string_view person, idempotency_key& key) {
 }
 
 // Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
-std::string why_unmet(const request& r, std::uint64_t present) {
+std::string why_unmet(const request& r, std::uint64_t present, std::string_view history) {
   const auto names_present = [&](const std::optional<tag_list>& sent, bool weak) {
-    return sent && std::ranges::count(versions_in(*sent, weak), present) > 0;
+    return sent && std::ranges::count(versions_in(*sent, weak, history), present) > 0;
   };
   const auto version = "\"" + std::to_string(present) + "\"";
   const auto match = parse_tags(r.if_match);
@@ -224,7 +224,7 @@ std::string why_unmet(const request& r, std::uint64_t present) {
       return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak one never matches. A proxy that compresses "
              "answers makes it weak. Send the version alone: " +
              version + ".";
-    if (versions_in(*match, true).empty())
+    if (versions_in(*match, true, history).empty())
       return "If-Match: no ETag in it is one of this resource, whose version is " + version + ". Read the resource, and send its ETag.";
     return {};
   }
@@ -237,7 +237,8 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   auto p = to_problem(why);
   if (why.kind != rejection_kind::stale || !plan.command.id) return p;
   const auto present = s.door.get(plan.entry->ref, *plan.command.id);
-  if (auto detail = present ? why_unmet(r, present->version) : std::string(); !detail.empty()) p.detail = std::move(detail);
+  if (auto detail = present ? why_unmet(r, present->version, s.door.history()) : std::string(); !detail.empty())
+    p.detail = std::move(detail);
   return p;
 }
 

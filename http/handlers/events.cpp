@@ -39,16 +39,28 @@ std::optional<place> parse_place(std::string_view text) {
 
 constexpr std::string_view place_expected = "an offset is expected, alone or behind its history and a hyphen.";
 
+// The end of the shard that is furthest. The merged stream ends with the slowest one, but an aggregate's events and the topics do not.
+std::uint64_t furthest_end(const front_door& door) {
+  const auto shards = door.shards();
+  std::uint64_t end = shards.empty() ? door.next_offset() : 0;
+  for (std::size_t s = 0; s < shards.size(); ++s) end = std::max(end, shards[s]->next_offset() * shards.size() + s);
+  return end;
+}
+
 // Where a follower comes back to: nothing it has seen may be missing from what is served now.
-std::string why_lost(const front_door& door, const place& from, std::uint64_t first_wanted) {
+std::optional<problem> check_place(const front_door& door, const request& r, const place& from, std::uint64_t first_wanted) {
   const auto present = std::string(door.history());
-  if (!from.history.empty() && from.history != present)
-    return "The offset is of the history " + std::string(from.history) + ", and this is the history " + present +
-           ": the data were restored, or are others. Begin anew.";
-  if (const auto next = door.next_offset(); first_wanted > next)
-    return "The offset " + std::to_string(from.offset) + " is ahead of the end of the history " + present + ", where the next one is " +
-           std::to_string(next) + ": it is of another history. Begin anew.";
-  return {};
+  if (!present.empty() && !from.history.empty() && from.history != present)
+    return problem{problem_code::place_lost, "The offset is of the history " + std::string(from.history) + ", and this is the history " +
+                                                 present + ": the data were restored or recovered, or are others. Begin anew."};
+  const auto next = furthest_end(door);
+  if (first_wanted <= next && !present.empty()) return std::nullopt;
+  if (present.empty() || (door.may_lag() && r.crema_read == "local"))
+    return to_problem(rejection::stopped("This node does not have the offset " + std::to_string(from.offset) +
+                                         " yet; ask again, or without Crema-Read: local."));
+  return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is ahead of the end of the history " + present +
+                                               ", where the next one is " + std::to_string(next) +
+                                               ": it is of another history. Begin anew."};
 }
 
 // from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
@@ -60,6 +72,7 @@ std::optional<problem> read_position(const front_door& door, const request& r, c
     if (*text != "true" && *text != "false") return bad_parameter("follow", "true or false is expected.");
     plan.follow = *text == "true";
   }
+  std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
     plan.query.from = door.next_offset();
     plan.tells_place = r.last_event_id.empty();
@@ -67,15 +80,16 @@ std::optional<problem> read_position(const front_door& door, const request& r, c
     const auto from = parse_place(*text);
     if (!from) return bad_parameter("from", "end, or " + std::string(place_expected));
     plan.query.from = from->offset;
-    plan.lost = why_lost(door, *from, from->offset);
+    refused = check_place(door, r, *from, from->offset);
   }
   if (!r.last_event_id.empty()) {
     const auto last = parse_place(r.last_event_id);
     if (!last || last->offset == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
     plan.query.from = last->offset + 1;
-    plan.lost = why_lost(door, *last, last->offset + 1);
+    refused = check_place(door, r, *last, last->offset + 1);
   }
-  if (!plan.lost.empty() && !plan.sse) return problem{problem_code::place_lost, plan.lost};
+  if (!refused || !plan.sse || refused->code != problem_code::place_lost) return refused;
+  plan.lost = refused->detail;
   return std::nullopt;
 }
 
@@ -292,7 +306,9 @@ action acknowledge_batch(const site& s, const call_ptr& c) {
     return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, as it came."), c->r);
   if (const auto p = refuse_events(s, *c, receipt->of->context)) return render(*p, c->r);
   if (!s.door.history().empty() && receipt->history != s.door.history())
-    return render(problem{problem_code::place_lost, "The receipt is of another history: the data were restored. Take a new batch."}, c->r);
+    return render(
+        problem{problem_code::place_lost, "The receipt is of another history: the data were restored or recovered. Take a new batch."},
+        c->r);
   return acknowledgement(s, c->r, name, *receipt);
 }
 
@@ -313,7 +329,9 @@ action delete_group(const site& s, const call_ptr& c) {
 
 // Nodes ask each other for this, too: app/kafka/requests.cpp.
 action answer_kafka(const site& s, const call_ptr&) {
-  json told{{"address", ""}, {"leads", json::array()}, {"topics", json::array()}};
+  json told{{"address", ""}, {"node", ""}, {"leads", json::array()}, {"topics", json::array()}};
+  if (s.door.others() != nullptr)
+    told["node"] = (s.door.shards().empty() ? s.door : *s.door.shards().front()).inspect("cluster").at("node");
   if (s.topics != nullptr) {
     const auto system = system_in_feed(s);
     told["address"] = s.topics->kafka_address();

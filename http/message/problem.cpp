@@ -44,7 +44,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {conflict, "conflict", 409, "Conflict", "The present state of the resource does not allow this.",
      "Read the resource. The request was not carried out."},
     {place_lost, "place-lost", 410, "Place lost",
-     "The offset belongs to another history (the data was restored), or lies beyond the end of this one.",
+     "The offset belongs to another history (the data was restored or recovered), or lies beyond the end of this one.",
      "Begin again without `from` and `Last-Event-ID`. What you read before belongs to the other history. `Crema-History` names the present "
      "one."},
     {stale, "stale", 412, "Precondition failed",

@@ -75,9 +75,17 @@ bool prefers_text(std::string_view accept, std::string_view subtype) {
 
 std::string_view state_of(std::string_view tag) noexcept { return tag.substr(0, tag.find('-')); }
 
+// A tag without a history is of the present one. `history` is empty while a node does not know it.
+bool is_of_history(std::string_view tag, std::string_view history) noexcept {
+  take(tag, '-');
+  const auto named = state_of(tag);
+  return named.size() != history.size() || named.starts_with('h') || named == history;
+}
+
 // For If-Match: one of them, not a weak one, begins as this tag does: with its version, or its hash where it has none.
-bool names_state(const tag_list& list, std::string_view tag) noexcept {
-  return list.any || std::ranges::any_of(list.tags, [&](const auto& t) { return !t.weak && state_of(t.text) == state_of(tag); });
+bool names_state(const tag_list& list, std::string_view tag, std::string_view history) noexcept {
+  const auto names_it = [&](const auto& t) { return !t.weak && state_of(t.text) == state_of(tag) && is_of_history(t.text, history); };
+  return list.any || std::ranges::any_of(list.tags, names_it);
 }
 
 problem other_state(const tag_list& wanted, const std::string& tag) {
@@ -203,10 +211,11 @@ coding preferred_coding(std::string_view accept_encoding, bool has_zstd) {
   return gzip_q > 0 && gzip_q >= identity_q ? coding::gzip : coding::identity;
 }
 
-std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body) {
+std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, std::string_view history) {
   auto hash = XXH3_64bits_withSeed(body.data(), body.size(), XXH3_64bits(media_type.data(), media_type.size()));
   std::string tag;
   if (version) tag.append(std::to_string(*version)).append("-");
+  if (version && !history.empty()) tag.append(history).append("-");
   tag += 'h';  // a hash of digits only must not look like a version
   constexpr std::string_view digits = "0123456789abcdef";
   for (int i = 0; i < 15; ++i, hash >>= 4) tag += digits[hash & 15];
@@ -235,10 +244,11 @@ bool names_representation(const tag_list& list, std::string_view tag) noexcept {
   return list.any || std::any_of(list.tags.begin(), list.tags.end(), [&](const auto& t) { return t.text == tag; });
 }
 
-std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak) {
+std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::string_view history) {
   std::vector<std::uint64_t> versions;
   for (const auto& t : list.tags)
-    if (const auto version = parse_number(state_of(t.text)); version && (weak || !t.weak)) versions.push_back(*version);
+    if (const auto version = parse_number(state_of(t.text)); version && (weak || !t.weak) && is_of_history(t.text, history))
+      versions.push_back(*version);
   return versions;
 }
 
@@ -258,17 +268,17 @@ coding coding_for(const response& r, const request& q, std::size_t bytes_min) {
   return preferred_coding(q.accept_encoding);
 }
 
-void validate(response& r, const request& q, bool kept, coding as) {
+void validate(response& r, const request& q, bool kept, coding as, std::string_view history) {
   const bool read = is_reading(q.verb) && r.status == 200 && kept;
   if (!read && !r.version) return;
   if (r.tag.empty()) {
-    r.tag = make_tag(r.version, r.content_type, r.body);
+    r.tag = make_tag(r.version, r.content_type, r.body, history);
     if (as != coding::identity) r.tag.append("-").append(name_of(as));
   }
   if (!read) return;
   if (!q.if_match.empty()) {
     const auto wanted = parse_tags(q.if_match);
-    if (!wanted || !names_state(*wanted, r.tag)) {
+    if (!wanted || !names_state(*wanted, r.tag, history)) {
       r = render(wanted ? other_state(*wanted, r.tag) : unreadable_tags("If-Match"), q);
       return;
     }

@@ -42,12 +42,14 @@ std::string compress(coding c, std::string_view text);
 /// `has_zstd`: whether that is there to choose.
 coding preferred_coding(std::string_view accept_encoding, bool has_zstd = true);
 
-// A tag is `"<version>-<hash>"`, where an aggregate is shown, and `"<hash>"` elsewhere; `-gzip` or `-zstd` follows where the body is sent
-// so. The hash is of media type and body, so each representation has a tag of its own, and a restored or rebuilt row that has its old
-// version again has not its old tag. The version is what If-Match means: whichever representation was read, it was of that state.
+// A tag is `"<version>-<history>-<hash>"`, where an aggregate is shown, and `"<hash>"` elsewhere; `-gzip` or `-zstd` follows where the body
+// is sent so. The hash is of media type and body, so each representation has a tag of its own, and a restored or rebuilt row that has its
+// old version again has not its old tag. The version is what If-Match means: whichever representation was read, it was of that state.
+// Versions are given out again in a new history, so a tag that names another history names no version.
 
 /// Without quotes.
-std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body);
+std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body,
+                     std::string_view history = {});
 
 struct listed_tag {
   std::string_view text;  ///< without quotes
@@ -62,8 +64,8 @@ std::optional<tag_list> parse_tags(std::string_view header);
 
 /// For If-None-Match: one of them is this tag, W/ or not (weak comparison, RFC 9110, 8.8.3.2).
 bool names_representation(const tag_list& list, std::string_view tag) noexcept;
-/// Those versions that the list names. `weak`: a W/ counts too.
-std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak);
+/// Those versions that the list names in this history. `weak`: a W/ counts too.
+std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::string_view history = {});
 
 /// Who may keep the answers of a route to GET and HEAD. What is read must never be older than what was written, so caches ask each time.
 enum class cache_policy : std::uint8_t {
@@ -81,7 +83,7 @@ inline constexpr std::string_view stream_lines = "Cache-Control: no-store\r\nVar
 /// Gives an answer its entity tag where it shows a version or `kept` holds, and carries out If-Match and If-None-Match of a read
 /// (RFC 9110, 13.2.2): the answer stays, or becomes 304, 412, or 400 where the condition cannot be read.
 /// `as`: the coding that the body will be sent in, which is part of its tag.
-void validate(response& r, const request& q, bool kept, coding as = coding::identity);
+void validate(response& r, const request& q, bool kept, coding as = coding::identity, std::string_view history = {});
 
 /// The coding for an answer, by its length and Accept-Encoding. `bytes_min` 0: none.
 coding coding_for(const response& r, const request& q, std::size_t bytes_min);

@@ -45,7 +45,7 @@ json shared_headers() {
   add("Location", formatted("uri"), "Where the new resource is.");
   add("Idempotency-Replayed", {{"const", "true"}}, "The first answer under this Idempotency-Key, given again.");
   add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
-  add("Crema-History", text, "Which history the offsets are of; every restore begins another.");
+  add("Crema-History", text, "Which history the offsets are of; every restore or recovery begins another.");
   add("Crema-From", text, "Where a stream begins that was asked for `from=end`: the `from` to come back with before any event came.");
   add("Allow", text, "The methods that this resource takes.");
   add("Retry-After", count, "After how many seconds to try again.");

@@ -185,6 +185,7 @@ void add_group_schemas(json& all) {
                                  {"members", several("groupMember")},
                                  {"partitions", several("groupPartition")}});
   all["kafkaListener"] = object({{"address", described(text, "Empty: kafka.listen is not set.")},
+                                 {"node", described(text, "Its name in the cluster. Empty: it stands alone.")},
                                  {"leads", described(list_of(number), "The shards that this node leads.")},
                                  {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});
 }

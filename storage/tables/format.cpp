@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "behaviors/core/text.hpp"
+#include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
@@ -195,6 +196,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
     if (const auto place = read_shard_place(*tx); place.shard != in.shard || place.shards != in.shards)
       refuse_format("these data are shard " + std::to_string(place.shard) + " of " + std::to_string(place.shards) +
                     ", which cannot change; set cluster.shards back from " + std::to_string(in.shards));
+    if (is_backup(*tx)) begin_history(*tx, new_history);
   } else {
     put_beginnings(*tx, system, partitions, new_history, in);
   }

@@ -159,6 +159,7 @@ def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     node.start()
     orders = [place(node) for _ in range(40)]
     nothing_under_way(node)
+    history = node.get("/events?from=end").headers["Crema-History"]
     node.kill9()
     segment = node.data / "log" / "0000000000000001.log"
     sound = segment.read_bytes()
@@ -183,6 +184,7 @@ def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]
     assert 0 < kept < len(orders)
+    assert node.get(f"/events?from={history}-1").status_code == 410
     assert place(node) > orders[kept - 1]
     node.stop()
 

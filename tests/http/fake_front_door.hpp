@@ -169,6 +169,8 @@ class door final : public front_door {
     return std::make_unique<ended>();
   }
 
+  std::span<front_door* const> shards() const noexcept override { return parts; }
+  std::vector<front_door*> parts;
   bool may_lag() const noexcept override { return lags; }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override {
     ++awaited;

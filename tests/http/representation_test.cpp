@@ -87,6 +87,20 @@ TEST_CASE("conditions: If-Match means the state, whichever representation of it 
   CHECK(r.get().status == 400);
 }
 
+TEST_CASE("conditions: a tag of another history names no version") {
+  const auto status_for = [](const std::string& tag) {
+    reader r;
+    r.q.if_match = quoted(tag);
+    validate(r.shown, r.q, true, coding::identity, "00000000000feed1");
+    return r.shown.status;
+  };
+  CHECK(status_for(make_tag(3, content::json, "{}", "00000000000feed1")) == 200);
+  CHECK(status_for(make_tag(3, content::json, "{}", "00000000000feed2")) == 412);
+  CHECK(status_for("3-00000000000feed1") == 200);
+  CHECK(status_for("3-00000000000feed2") == 412);
+  CHECK(status_for("3") == 200);
+}
+
 TEST_CASE("conditions: what shows no version is compared by its hash") {
   reader r;
   r.shown.version.reset();

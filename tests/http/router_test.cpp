@@ -168,7 +168,9 @@ TEST_CASE("router: versions as conditions") {
   CHECK(s.door.asked.back().expected_version == 1);
   change.if_match = "W/\"2\"";  // a weak one never matches
   CHECK(s.run(change).status == 412);
-  change.if_match = "\"2-h0123456789abcde-gzip\"";  // whichever representation was read: its version counts
+  change.if_match = "\"2-00000000000feed2-h0123456789abcde\"";  // read before a restore: that was another version 2
+  CHECK(s.run(change).status == 412);
+  change.if_match = "\"2-00000000000feed1-h0123456789abcde-gzip\"";  // whichever representation was read: its version counts
   CHECK(s.run(change).status == 200);
   CHECK(s.door.asked.back().expected_version == 2);
   change.if_match = "*";
@@ -772,6 +774,28 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
     CHECK(std::get<response>(routed(bad, "", "application/x-ndjson").what).status == 400);
   CHECK(std::get<response>(routed("", "18446744073709551615", "application/x-ndjson").what).status == 400);
   CHECK(std::get<response>(routed("3&id=", "", "application/x-ndjson").what).status == 400);  // what cannot be read comes first
+}
+
+TEST_CASE("router: given shards that have come differently far, then a place is lost only beyond the furthest") {
+  setup s;
+  fake::door slow, fast;
+  for (int i = 0; i < 3; ++i) fast.put("010", 1);  // the offsets 3, 5 and 7 of the whole
+  s.door.parts = {&slow, &fast};
+  s.door.put("010", 1);
+  s.door.lags = true;
+  const auto status_after = [&](const char* target, const char* last_event_id, const char* read = "") {
+    auto r = s.make(method::get, target);
+    r.last_event_id = last_event_id;
+    r.crema_read = read;
+    const auto routed = route(s.get(), r);
+    return std::holds_alternative<stream_plan>(routed.what) ? 200U : std::get<response>(routed.what).status;
+  };
+  for (const auto* target : {"/cups/1/events", "/events"}) {
+    CHECK(status_after(target, "7") == 200);
+    CHECK(status_after(target, "9") == 410);
+    CHECK(status_after(target, "9", "local") == 503);  // this node may only be behind
+    CHECK(status_after(target, "00000000000feed2-1", "local") == 410);
+  }
 }
 
 TEST_CASE("feed: an event as a console consumer showed it") {

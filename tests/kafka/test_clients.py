@@ -4,6 +4,7 @@ import shutil
 import subprocess
 
 import pytest
+from confluent_kafka.admin import AdminClient
 
 from cluster import Cluster
 from crema import REPOSITORY, Node, free_port, nothing_under_way, order_body, run, wait_until
@@ -128,6 +129,23 @@ def test_a_reader_survives_the_loss_of_any_node(make_cluster, make_readers, clie
         cluster.wait_for_members(cluster.nodes)
 
 
+def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):
+    cluster = make_cluster(1)
+    asked, lost = cluster.leader(), cluster.followers()[0]
+    admin = AdminClient({"bootstrap.servers": address_of(asked)})
+
+    def described():
+        """Brokers, replicas, and those in sync."""
+        cluster_metadata = admin.list_topics("cafeteria", 30)
+        partition = cluster_metadata.topics["cafeteria"].partitions[0]
+        return set(cluster_metadata.brokers), set(partition.replicas), set(partition.isrs)
+
+    everybody = wait_until(lambda: len(brokers := described()[0]) == 3 and brokers, 30, "three brokers")
+    wait_until(lambda: described() == (everybody, everybody, everybody), 30, "three replicas in sync")
+    lost.kill9()
+    wait_until(lambda: len((now := described())[0]) == 2 and now == (now[0], everybody, now[0]), 30, "two of three replicas in sync")
+
+
 @long
 def test_topics_are_read_through_a_node_that_has_only_some_shards(make_cluster, make_readers):
     cluster = make_cluster(3, replicas=1)
@@ -183,6 +201,10 @@ def test_kafkas_command_line_tools_work_as_in_the_original(make_node):
     assert groups("--list") == ["billing"]
     groups("--group", "billing", "--reset-offsets", "--shift-by", -2, "--topic", "gmfd", "--execute")
     assert f"billing gmfd 0 {len(lines) - 2} {len(lines)} 2" in " ".join(groups("--group", "billing", "--describe"))
+    assert "Successful" in groups("--group", "billing", "--delete-offsets", "--topic", "gmfd")
+    assert committed_of(node) == {}
+    assert '"partition":"gmfd-0"' in tool("LogDirsCommand", node, "--describe", "--topic-list", "gmfd").stdout
+    groups("--group", "billing", "--reset-offsets", "--to-earliest", "--topic", "gmfd", "--execute")
     groups("--group", "billing", "--delete")
     assert node.get("/actuator/groups").json() == []
 

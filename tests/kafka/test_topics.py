@@ -10,11 +10,11 @@ import pytest
 from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from crema import REPOSITORY, order_body, run, wait_until
+from crema import REPOSITORY, nothing_under_way, order_body, run, wait_until
 from kafka_clients import address_of, listening
 from people import People
 from samples import Sample
-from topics import Wire, array, event_lines, group_of, order, partitions, short, take, text
+from topics import Wire, array, event_lines, group_of, order, partitions, short, sized, take, text
 
 ONE_PARTITION = {"kafka.aliases": "all=cafeteria/1"}
 
@@ -28,14 +28,15 @@ def test_a_record_is_an_event_with_its_number_time_and_headers(make_node, make_c
     consumer.assign(partitions("all", count=1))
     messages = take(consumer, len(lines))
     assert [(m.offset(), m.value()) for m in messages] == list(enumerate(lines))
-    events = {event["offset"]: event for event in map(json.loads, lines)}
-    for message, event in zip(messages, events.values()):
+    history = node.get("/events?from=end").headers["Crema-History"]
+    events = {f"{history}-{event['offset']}": event for event in map(json.loads, lines)}
+    for message, (position, event) in zip(messages, events.items()):
         headers = {name: value.decode() for name, value in message.headers()}
-        assert (int(message.key()), headers["type"], int(headers["position"])) == (event["id"], event["eventType"], event["offset"])
+        assert (int(message.key()), headers["type"], headers["position"]) == (event["id"], event["eventType"], position)
         assert headers["traceparent"].split("-")[1] == event["traceId"]
         assert time.strftime("%Y%m%d%H%M%S", time.gmtime(message.timestamp()[1] // 1000)) == event["timestamp"]
         if event["context"] == "drink":
-            assert events[int(headers["causation"])]["traceId"] == event["traceId"]
+            assert events[headers["causation"]]["traceId"] == event["traceId"]
         if event["eventType"] == "Ordered":
             assert "causation" not in headers
     assert short(Wire(node).fetch("all")[1], 21) == codec
@@ -54,12 +55,14 @@ def test_a_context_is_read_from_a_time_and_from_its_end(make_node, make_consumer
     assert sorted((int(m.key()), m.partition(), m.offset()) for m in take(consumer, 8)) == [(n, n % 8, 2) for n in range(17, 25)]
 
 
-def test_the_shipped_settings_of_breakfast_have_the_topic_of_its_original(make_node, make_consumer):
-    node = make_node(listening(), system="breakfast", config=REPOSITORY / "config/breakfast.json")
+@pytest.mark.parametrize("system, topic", [("breakfast", "gmfd"), ("preorder", "prereservation")])
+def test_the_shipped_settings_have_the_topic_of_the_original(make_node, make_consumer, system, topic):
+    node = make_node(listening(), system=system, config=REPOSITORY / f"config/{system}.json")
     Sample(node)
+    nothing_under_way(node)
     lines = list(event_lines(node))
     consumer = make_consumer(node)
-    consumer.assign(partitions("gmfd", count=1))
+    consumer.assign(partitions(topic, count=1))
     assert [m.value() for m in take(consumer, len(lines))] == lines
 
 
@@ -212,10 +215,55 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     assert wires["barista"].join("manager", "cafeteria.drink") == refused  # it has offsets, and no member now
     assert short(wires["barista"].ask(42, 0, array(text("manager"))), -2) == refused
     assert b"billing" in wires["manager"].ask(16, 0) and b"billing" not in wires["barista"].ask(16, 0)
+    directories = wires["barista"].ask(35, 1, struct.pack(">i", -1))
+    assert b"cafeteria.drink" in directories and b"cafeteria.payment" not in directories
     assert "kafka:cafeteria.payment" in (node.data / "logs/audit.log").read_text()
     machines.write_text('{"machines": []}')
     node.process.send_signal(signal.SIGHUP)
     wait_until(lambda: wires["manager"].ask(16, 0) is None, what="the end of the key on an open connection")
+
+
+def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_refusal_is_logged(make_node, tmp_path):
+    key = run("key", tmp_path / "machines.json", "billing", "--role", "manager").stdout.strip()
+    node = make_node({**listening(), "security.machinesFile": tmp_path / "machines.json"})
+
+    def sign_in(password):
+        wire = Wire(node)
+        assert short(wire.ask(17, 0, text("PLAIN"))) == 0
+        wire.socket.sendall(sized(b"\0any\0" + password.encode()))
+        return wire, wire.receive()
+
+    wire, answer = sign_in(key)
+    assert answer == b"" and wire.fetch("cafeteria")[0] == 0
+    assert sign_in(key + "0")[1] is None
+    wait_until(lambda: "does not count" in (node.data / "logs/crema.log").read_text())
+
+
+def test_offsets_are_deleted_unless_a_member_reads_the_topic(make_node):
+    node = make_node({**listening(), "kafka.joinDelayMs": 0})
+    wire = Wire(node)
+
+    def delete(group, topic):
+        """The errors of the group and of partition 0."""
+        answer = wire.ask(47, 0, text(group) + array(text(topic) + array(struct.pack(">i", 0))))
+        return short(answer), short(answer, -2)
+
+    assert wire.commit("billing", "cafeteria.order") == wire.commit("billing", "cafeteria.drink") == 0
+    assert wire.join("billing", "cafeteria.drink") == 0
+    assert delete("nobody", "cafeteria.order")[0] == KafkaError.GROUP_ID_NOT_FOUND
+    assert delete("billing", "nothing") == (0, KafkaError.UNKNOWN_TOPIC_OR_PART)
+    assert delete("billing", "cafeteria.drink") == (0, KafkaError.GROUP_SUBSCRIBED_TO_TOPIC)
+    assert delete("billing", "cafeteria.order") == (0, 0)
+    node.kill9()
+    assert [p["topic"] for p in group_of(node.start())["partitions"] if "committed" in p] == ["cafeteria.drink"]
+
+
+def test_a_log_directory_has_the_partitions_that_were_asked_for(make_node):
+    wire = Wire(make_node(listening()))
+    asked = array(text("cafeteria.order") + array(struct.pack(">i", 3), struct.pack(">i", 8)), text("nothing") + array())
+    described = array(text("cafeteria.order") + array(struct.pack(">iqq?", 3, 0, 0, False)))
+    assert wire.ask(35, 1, asked)[4:] == array(struct.pack(">h", 0) + text("/journal") + described)
+    assert text("cafeteria.drink") in wire.ask(35, 1, struct.pack(">i", -1))
 
 
 def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make_consumer, tmp_path):

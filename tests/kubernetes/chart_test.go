@@ -317,6 +317,8 @@ func TestRefusals(t *testing.T) {
 		{"everything", "secretFiles: {http.clientAuthorityFile: {secret: a, key: b}}", "the kubelet's probes have none"},
 		{"everything", "settings: {security.keysFile: a}", "one value only"},
 		{"everything", "autoscaling: {nodesMax: 6}", "less than twice as many"},
+		{"everything", "extraNodes: 1", "The autoscaler owns the number of nodes"},
+		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},
 	} {
 		values, err := chartutil.ReadValues([]byte(refused.values))
 		if err != nil {

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -177,3 +178,9 @@ def test_a_node_that_was_scaled_away_is_taken_out_of_the_cluster(pods):
     wait_until(lambda: members() == set(NODES), 30, "the cluster forgets it")
     last.start()  # scaled out again, on the volume that it had
     wait_until(lambda: "crema-3" in members(), 30, "it is back")
+
+
+def test_no_command_of_ours_changes_a_field_that_helm_owns():
+    """Helm 4 would refuse the next upgrade."""
+    for file in [REPOSITORY / "docs" / "operate" / "kubernetes.md", *(REPOSITORY / "deploy" / "cloud").iterdir()]:
+        assert not re.search(r"\b(scale|set,? image),? statefulset", file.read_text()), file

@@ -60,8 +60,8 @@ const versions = new WeakMap<object, string>();
 /** The version of a row that was read, or that came of a change. Views have none. */
 export const versionOf = (row: object): string | undefined => versions.get(row);
 
-// Only the version: a proxy that compresses makes the whole tag a weak one, which never matches.
-const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+)[-"]/)?.[1];
+// Only the version and its history: a proxy that compresses makes the whole tag a weak one, which never matches.
+const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+(?:-[0-9a-f]{16})?)[-"]/)?.[1];
 
 async function answerOf<T>(path: string, init: RequestInit): Promise<T> {
   const answer = await ask(path, init);

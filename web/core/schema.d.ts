@@ -514,6 +514,8 @@ export type components = {
             address: string;
             /** @description The shards that this node leads. */
             leads: number[];
+            /** @description Its name in the cluster. Empty: it stands alone. */
+            node: string;
             topics: {
                 name: string;
                 /** Format: int64 */

@@ -12,6 +12,9 @@ image:
 # One stands alone. Three go on after the loss of one, five after that of two.
 nodes: 1
 
+# More nodes, fewer than `nodes`. They come and go without a restart of the others. Use this instead of `kubectl scale`.
+extraNodes: 0
+
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610
 settings: {}

@@ -296,6 +296,13 @@ TEST_CASE("cli: without a node, the operator is told how to start one") {
   CHECK(crema({"context", "list", "--url", "ftp://x"}).code == 2);
 }
 
+TEST_CASE("cli: given a change whose answer is lost, then the operator is told that it may have been carried out") {
+  canned_node changed("200 OK", "", 10), asked("200 OK", "", 10);
+  CHECK_THAT(crema({"context", "stop", "drink", "--url", changed.url()}).err, Contains("may have been carried out"));
+  CHECK_THAT(crema({"context", "list", "--url", asked.url()}).err, !Contains("carried out"));
+  CHECK_THAT(crema({"context", "stop", "drink", "--url", "http://127.0.0.1:1"}).err, !Contains("carried out"));
+}
+
 TEST_CASE("cli: contexts as a table, or as JSON") {
   const std::string body =
       R"([{"name":"order","state":"running","awake":3,"outbox":0},{"name":"payment","state":"stopped","awake":0,"outbox":12}])";

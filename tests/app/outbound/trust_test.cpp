@@ -24,7 +24,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds patience{10000};
 
 // Somebody's https:// server, which keeps its connections: each has a thread. Counts requests and the handshakes that succeeded; a request
-// to /held is answered when it is let go.
+// to /held is answered when it is let go. One to /last is not answered, and no connection is taken after it.
 class keeping_server {
  public:
   using tcp = boost::asio::ip::tcp;
@@ -93,6 +93,10 @@ class keeping_server {
       if (e) return;
       count(requests_);
       if (r.target() == "/held") hold();
+      if (r.target() == "/last") {
+        for (const int fd : {acceptor_.native_handle(), s.next_layer().native_handle()}) ::shutdown(fd, SHUT_RDWR);
+        return;
+      }
       boost::asio::write(s, boost::asio::buffer(std::string("HTTP/1.1 204 No Content\r\n\r\n")), e);
       if (e) return;
     }
@@ -137,6 +141,7 @@ struct poster {
     outbound::request r;
     r.url = url;
     r.body = "{}";
+    r.headers = headers;
     r.time_limit = r.connect_limit = patience;
     r.trusted = trust->present();
     auto done = std::make_shared<std::promise<outbound::answer>>();
@@ -149,6 +154,7 @@ struct poster {
     return f.get();
   }
 
+  std::vector<std::string> headers{"Idempotency-Key: 1"};  // as a webhook has it
   const scratch_file file;
   outbound::client client;
   const std::shared_ptr<const outbound::reloadable_trust> trust = client.trust_of("notify.webhookCaFile", file.path());
@@ -171,6 +177,30 @@ TEST_CASE("trust: given a file with another CA, when it is read again, then the 
   CHECK(one.requests() == 1);
 }
 
+TEST_CASE("client: a POST without an Idempotency-Key gets a connection of its own, so libcurl never sends it twice") {
+  const authority ca("Crema's test CA");
+  keeping_server server(ca.issue("IP:127.0.0.1"));
+  poster p(ca.certificate_pem());
+  CHECK(p.post(server.url("/")).status == 204);
+  p.headers.clear();
+  CHECK(p.post(server.url("/")).status == 204);
+  CHECK(p.post(server.url("/")).status == 204);
+  CHECK(server.handshakes() == 3);
+}
+
+TEST_CASE("client: given a server that takes a request and is gone, then the answer says that it was sent") {
+  const authority ca("Crema's test CA");
+  keeping_server server(ca.issue("IP:127.0.0.1"));
+  poster p(ca.certificate_pem());
+  const auto url = server.url("");
+  CHECK(p.post(url + "/").status == 204);
+  const auto lost = p.post(url + "/last");
+  CHECK((lost.status == 0 && lost.connected && lost.sent));
+  CHECK_THAT(lost.trouble, Catch::Matchers::StartsWith("it was sent and got no answer"));
+  const auto refused = p.post(url + "/");
+  CHECK_FALSE((refused.connected || refused.sent));
+}
+
 TEST_CASE("trust: a connection is used again until the trust is read again, and never by a transfer that trusts another") {
   const authority ca("Crema's test CA");
   keeping_server server(ca.issue("IP:127.0.0.1"));
@@ -186,6 +216,7 @@ TEST_CASE("trust: a connection is used again until the trust is read again, and 
   const scratch_file somebody(authority("Somebody's CA").certificate_pem());
   outbound::request r;
   r.url = server.url("/");
+  r.method = "GET";
   r.trusted = p.client.trust_of("trace.otlp.caFile", somebody.path())->present();
   std::promise<outbound::answer> done;
   p.client.send(r, [&](const outbound::answer& a) { done.set_value(a); });

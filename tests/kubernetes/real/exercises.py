@@ -141,7 +141,7 @@ def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     terminal.type("helm install crema deploy/helm/crema -f deploy/helm/crema/examples/everything.yaml"
                   " --set spread=preferred,serviceMonitor.enabled=false")
     terminal.type(ROLLED_OUT)
-    terminal.type("helm test crema; kubectl delete hpa crema")
+    terminal.type("helm test crema")
     out, back = block("Nodes that come with the load", 1).splitlines()
     terminal.type(f"{out}\n{ROLLED_OUT}")
     wait_until(lambda: "crema-3 " in terminal.type(block("For customers", 1)), READY_S, "crema-3 takes part", pause_s=1)

@@ -63,6 +63,7 @@ apis! {
     DeleteGroups: DeleteGroupsRequest, DeleteGroupsResponse;
     DescribeConfigs: DescribeConfigsRequest, DescribeConfigsResponse;
     DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse;
+    DescribeLogDirs: DescribeLogDirsRequest, DescribeLogDirsResponse;
     Fetch: FetchRequest, FetchResponse;
     FindCoordinator: FindCoordinatorRequest, FindCoordinatorResponse;
     Heartbeat: HeartbeatRequest, HeartbeatResponse;
@@ -73,6 +74,7 @@ apis! {
     ListOffsets: ListOffsetsRequest, ListOffsetsResponse;
     Metadata: MetadataRequest, MetadataResponse;
     OffsetCommit: OffsetCommitRequest, OffsetCommitResponse;
+    OffsetDelete: OffsetDeleteRequest, OffsetDeleteResponse;
     OffsetFetch: OffsetFetchRequest, OffsetFetchResponse;
     Produce: ProduceRequest, ProduceResponse;
     SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse;
@@ -92,6 +94,8 @@ received! {
     DescribeConfigsRequest: resources;
     describe_configs_request::DescribeConfigsResource: resource_type resource_name configuration_keys;
     DescribeGroupsRequest: groups;
+    DescribeLogDirsRequest: topics;
+    describe_log_dirs_request::DescribableLogDirTopic: topic partitions;
     FetchRequest: max_wait_ms min_bytes max_bytes session_id topics;
     fetch_request::FetchTopic: topic partitions;
     fetch_request::FetchPartition: partition fetch_offset partition_max_bytes;
@@ -111,6 +115,9 @@ received! {
     OffsetCommitRequest: group_id generation_id_or_member_epoch member_id group_instance_id topics;
     offset_commit_request::OffsetCommitRequestTopic: name partitions;
     offset_commit_request::OffsetCommitRequestPartition: partition_index committed_offset committed_metadata;
+    OffsetDeleteRequest: group_id topics;
+    offset_delete_request::OffsetDeleteRequestTopic: name partitions;
+    offset_delete_request::OffsetDeleteRequestPartition: partition_index;
     OffsetFetchRequest: group_id topics groups;
     offset_fetch_request::OffsetFetchRequestGroup: group_id topics;
     offset_fetch_request::OffsetFetchRequestTopic: name partition_indexes;
@@ -137,6 +144,10 @@ sent! {
     DescribeGroupsResponse: groups;
     describe_groups_response::DescribedGroup: error_code group_id group_state protocol_type protocol_data members;
     describe_groups_response::DescribedGroupMember: member_id group_instance_id client_id client_host member_metadata member_assignment;
+    DescribeLogDirsResponse: results;
+    describe_log_dirs_response::DescribeLogDirsResult: log_dir topics;
+    describe_log_dirs_response::DescribeLogDirsTopic: name partitions;
+    describe_log_dirs_response::DescribeLogDirsPartition: partition_index;
     FetchResponse: error_code responses;
     fetch_response::FetchableTopicResponse: topic partitions;
     fetch_response::PartitionData: partition_index error_code high_watermark last_stable_offset log_start_offset records;
@@ -156,10 +167,13 @@ sent! {
     MetadataResponse: brokers cluster_id controller_id topics;
     metadata_response::MetadataResponseBroker: node_id host port;
     metadata_response::MetadataResponseTopic: error_code name partitions;
-    metadata_response::MetadataResponsePartition: partition_index leader_id replica_nodes isr_nodes;
+    metadata_response::MetadataResponsePartition: partition_index leader_id replica_nodes isr_nodes offline_replicas;
     OffsetCommitResponse: topics;
     offset_commit_response::OffsetCommitResponseTopic: name partitions;
     offset_commit_response::OffsetCommitResponsePartition: partition_index error_code;
+    OffsetDeleteResponse: error_code topics;
+    offset_delete_response::OffsetDeleteResponseTopic: name partitions;
+    offset_delete_response::OffsetDeleteResponsePartition: partition_index error_code;
     OffsetFetchResponse: error_code topics groups;
     offset_fetch_response::OffsetFetchResponseGroup: group_id error_code topics;
     offset_fetch_response::OffsetFetchResponseTopic: name partitions;

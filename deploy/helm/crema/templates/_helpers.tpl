@@ -43,6 +43,14 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
+{{/* With an autoscaler, an upgrade repeats the number that it finds. Another number would be a conflict, and leaving the field out
+can reset it to 1. */}}
+{{- define "crema.replicas" -}}
+{{- $running := dict }}
+{{- if .Values.autoscaling.enabled }}{{ $running = lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}{{ end }}
+{{- dig "spec" "replicas" (add .Values.nodes .Values.extraNodes) $running }}
+{{- end }}
+
 {{- define "crema.scheme" -}}
 {{- hasKey .Values.secretFiles "http.certificateFile" | ternary "https" "http" -}}
 {{- end }}
@@ -97,7 +105,11 @@ volumes:
 {{- if and (gt (int .Values.nodes) 1) (not .Values.cluster.secret) }}
 {{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/operate/kubernetes.md)." }}
 {{- end }}
+{{- if ge (int .Values.extraNodes) (int .Values.nodes) }}
+{{- fail "extraNodes must be less than nodes: all extra nodes may go at the same time, and the others have to be a majority without them." }}
+{{- end }}
 {{- if .Values.autoscaling.enabled }}
+{{- if .Values.extraNodes }}{{ fail "The autoscaler owns the number of nodes: set extraNodes to 0, or autoscaling.enabled to false." }}{{ end }}
 {{- $founders := int .Values.nodes }}
 {{- $most := int .Values.autoscaling.nodesMax }}
 {{- if or (le $most $founders) (ge $most (mul 2 $founders)) }}

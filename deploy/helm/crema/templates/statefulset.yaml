@@ -7,7 +7,7 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "crema.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.nodes }}
+  replicas: {{ include "crema.replicas" . }}
   serviceName: {{ .Release.Name }}-nodes
   # A cluster begins once all of its nodes are there: none would be ready before the next one is started.
   podManagementPolicy: Parallel

@@ -1,0 +1,15 @@
+// `crema cluster recover`: what becomes of the data of a cluster's last node.
+#pragma once
+
+#include <filesystem>
+#include <vector>
+
+#include "storage/node_store.hpp"
+
+namespace crema::commands {
+
+/// Makes each replica the only member of its shard, in a new history. Each shard may lack another amount of its latest records, so
+/// whatever one shard knows about the end of another is set back to that end. Throws storage_error.
+void recover_shards(const std::vector<std::filesystem::path>& shards, const storage::node_store_options& options);
+
+}  // namespace crema::commands

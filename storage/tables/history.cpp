@@ -1,0 +1,38 @@
+#include "storage/tables/history.hpp"
+
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "behaviors/core/feed_source.hpp"
+#include "behaviors/core/text.hpp"
+#include "storage/logged/logged_store.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+bool is_backup(const snapshot& s) {
+  const auto place = read_place(s);
+  return place && place->copy_of != 0 && s.get(table::meta, "history");
+}
+
+void begin_history(transaction& tx, std::uint64_t id) {
+  const auto kept = std::string(feed_notes_prefix) + group_offsets_prefix;
+  std::vector<std::string> dropped;
+  {
+    const auto at = tx.open(table::meta);
+    for (bool there = at->seek(feed_notes_prefix); there && at->key().starts_with(feed_notes_prefix); there = at->next())
+      if (!at->key().starts_with(kept)) dropped.emplace_back(at->key());
+  }
+  for (const auto& key : dropped) tx.erase(table::meta, key);
+  tx.put(table::meta, "history", to_hex(number_key(id)));
+}
+
+void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::size_t contexts) {
+  for (shard_id from = 0; from < next_sequences.size(); ++from)
+    for (std::uint16_t context = 0; context < contexts; ++context)
+      if (const auto next = next_sequences[from]; read_arrivals(tx, from, context).sequence >= next)
+        tx.put(table::meta, arrivals_key(from, context), arrivals_value({next - 1, std::numeric_limits<std::uint32_t>::max()}));
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,76 @@
+"""Whatever can give an offset or a number out again begins a new history, and every way of reading shows it."""
+
+import json
+import shutil
+
+from cluster import Cluster, an_order_in_each_shard, back_up
+from crema import nothing_under_way, place, run, set_status, wait_until
+
+
+def end_of(node):
+    return node.get("/events", params={"from": "end"}).headers["Crema-From"]
+
+
+def assert_is_lost(node, place_before):
+    assert node.get("/events", params={"from": place_before.split("-")[0] + "-1"}).status_code == 410
+
+
+def read_as_a_group(node):
+    """The phone numbers of the orders that the group has not had."""
+    phones = []
+    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
+        phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
+        assert node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
+    return sorted(phones)
+
+
+def test_a_backup_that_is_served_has_a_history_of_its_own(make_node):
+    node, copy = make_node(), make_node(started=False)
+    path = f"/orders/{place(node)}"
+    nothing_under_way(node)
+    back_up(node, copy.data)
+    before, tag = end_of(node), node.get(path).headers["ETag"]
+    copy.start()
+    assert_is_lost(copy, before)
+    assert set_status(copy, path, "OrderCanceled", headers={"If-Match": tag}).status_code == 412
+    own = end_of(copy)
+    copy.kill9()
+    assert copy.start().get("/events", params={"from": own}).status_code == 200
+
+
+def test_after_a_recovery_readers_begin_anew_and_a_group_misses_no_new_order(tmp_path, request):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3}, names=["n1"])
+    request.addfinalizer(cluster.end)
+    node = cluster.nodes["n1"].start()
+    an_order_in_each_shard(node)
+    node.stop()
+    shutil.copytree(node.data / "shard-1", tmp_path / "behind")
+    node.start()
+    lost, new = ([f"010{first + n:08}" for n in range(30)] for first in (100, 200))
+    for phone in lost:
+        place(node, phone)
+    assert set(lost) < set(read_as_a_group(node))
+    before = end_of(node)
+    node.stop()
+    # As on a survivor whose replica of one shard was behind.
+    shutil.rmtree(node.data / "shard-1")
+    shutil.move(tmp_path / "behind", node.data / "shard-1")
+    recovered = run("cluster", "recover", "--yes", "--data", node.data)
+    assert recovered.returncode == 0 and "new history" in recovered.stdout, recovered.stderr
+    assert run("verify", "--data", node.data).returncode == 0
+    node.start()
+    for phone in new:
+        place(node, phone)
+    assert_is_lost(node, before)
+    assert read_as_a_group(node) == new
+
+
+def test_a_cluster_that_begins_with_a_backup_has_a_history_of_its_own(make_node, tmp_path, request):
+    original = make_node()
+    place(original)
+    cluster = Cluster(tmp_path / "cluster", names=["n1"])
+    request.addfinalizer(cluster.end)
+    founder = cluster.nodes["n1"]
+    del founder.settings["cluster.join"]
+    back_up(original, founder.data)
+    assert_is_lost(founder.start(), end_of(original))

@@ -1,0 +1,33 @@
+#include <catch2/catch.hpp>
+
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/history.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage::new_history_test {
+
+TEST_CASE("new history: groups keep their offsets and lose their members") {
+  const auto s = make_memory_store();
+  const auto tx = s->write();
+  for (const auto* key : {"feed/members/billing", "feed/offsets/billing", "format", "history"}) tx->put(table::meta, key, "before");
+  begin_history(*tx, 0xfeed);
+  CHECK(tx->get(table::meta, "history") == "000000000000feed");
+  CHECK(tx->get(table::meta, "feed/offsets/billing") == "before");
+  CHECK(tx->get(table::meta, "format") == "before");
+  CHECK_FALSE(tx->get(table::meta, "feed/members/billing"));
+}
+
+TEST_CASE("new history: given a sender that has lost records, then its next messages are new, and those that it has kept are not") {
+  const auto s = make_memory_store();
+  const auto tx = s->write();
+  tx->put(table::meta, arrivals_key(1, 2), arrivals_value({10, 3}));
+  tx->put(table::meta, arrivals_key(2, 2), arrivals_value({9, 3}));
+  const std::uint64_t next_sequences[] = {50, 10, 10};
+  rewind_arrivals(*tx, next_sequences, 3);
+  CHECK((read_arrivals(*tx, 1, 2) < message_id{10, 0}));
+  CHECK((read_arrivals(*tx, 1, 2) >= message_id{9, 7}));
+  CHECK((read_arrivals(*tx, 2, 2) == message_id{9, 3}));
+  CHECK_FALSE(tx->get(table::meta, arrivals_key(1, 0)));
+}
+
+}  // namespace crema::storage::new_history_test
