@@ -331,7 +331,9 @@ class notifier : public base_actor {
     const auto& id = l.message->known_as();
     outgoing_notification out{*l.message->payload.as<notification>(), {}, l.span};
     text_appender name(out.id);
-    name.append(shared_.system.name).append("-").append(shared_.history).append("-");
+    const auto restored_from = l.message->first_history;
+    name.append(shared_.system.name).append("-");
+    name.append(restored_from != 0 ? to_hex(storage::number_key(restored_from)) : shared_.history).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
     in_flight_.emplace(number, std::move(l));
     sink_->deliver(std::move(out), [to = home_, number](delivery_report r) { to->tell({number, std::move(r)}); });

@@ -24,6 +24,7 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/maintenance/shard_set.hpp"
 
 namespace crema::commands {
 
@@ -221,6 +222,11 @@ storage::node_store_options share_of_replica(storage::node_store_options store, 
   return store;
 }
 
+std::optional<rejection> complete_backup(const storage::node_store_options& store, const std::string& directory) try {
+  storage::write_manifest(directory, store);
+  return std::nullopt;
+} catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
+
 // Several shards side by side, with one door.
 class sharded_system final : public deployment {
  public:
@@ -255,7 +261,7 @@ class sharded_system final : public deployment {
     }
     door_ = std::make_unique<cluster::sharded_door>(cluster::sharded_door::parts{
         std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(), [this](auto go) { await_cut(std::move(go)); },
-        [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0});
+        [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0, std::bind_front(complete_backup, p.store)});
   }
   ~sharded_system() override { stop(); }
 

@@ -20,7 +20,9 @@
 #include "storage/lmdb/page_check.hpp"
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/queries.hpp"
 
@@ -60,8 +62,19 @@ text_formats formats_to_restore(const system_declaration& system, const config::
 
 bool lacks_replica(const std::filesystem::path& shard) { return std::filesystem::exists(shard / storage::no_replica_file_name); }
 
+// One shard may be verified by itself. What cannot be read is left to the report.
+void check_place(const storage::shard_set& all, std::size_t shard, const storage::store& data) try {
+  const auto now = data.read();
+  if (all.has_shard_directories())
+    all.check(shard, *now);
+  else if (const auto in = storage::read_shard_place(*now); in.shards > 1)
+    std::cerr << "This is only shard " << in.shard << " of " << in.shards << ". The others are not checked.\n";
+} catch (const storage::storage_error& e) {
+  if (e.code() != storage::storage_errc::corrupt) throw;
+}
+
 std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& directory) {
-  auto all = storage::shard_directories(directory);
+  auto all = storage::shard_set(directory).directories();
   if (const auto missing = std::find_if(all.begin(), all.end(), lacks_replica); missing != all.end())
     storage::refuse_format(missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
                            missing->filename().string() + " of such a node in its place, while that node is stopped; or take a backup.");
@@ -93,7 +106,8 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
 }
 
 // What is only read may be on a medium that cannot be written. A directory that is not there is a typing mistake, not a new store.
-int verify_shard(const cli::verify_options& options, const std::filesystem::path& directory) {
+int verify_shard(const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
+  const auto& directory = all.directories()[shard];
   const auto say = [&](const storage::verify_report& report) {
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
     return report.clean() ? cli::ok : cli::failed;
@@ -106,23 +120,35 @@ int verify_shard(const cli::verify_options& options, const std::filesystem::path
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
                                    "node. It gets a copy of the others' data.");
+    check_place(all, shard, *replica);
     return say(storage::verify(*replica, find_system(options.system)));
   }
   const auto system = find_system(options.system);
   if (options.repair && !repair_log(directory, store_options, system, options.yes)) return cli::failed;
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
+  check_place(all, shard, *store);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system) : storage::verify(*store, system));
 }
 
 }  // namespace
 
 int verify(const cli::verify_options& options) {
+  const std::filesystem::path directory = options.settings.get_text("data.directory");
+  if (options.repair && options.yes && storage::lacks_manifest(directory)) {
+    for (std::size_t s = 0; s < storage::shards_in(directory); ++s) storage::require_readable(directory / storage::name_of_shard(s), {});
+    storage::write_manifest(directory, store_options_of(options.settings));
+    auto only_reading = options;
+    only_reading.repair = false;  // a backup has no log
+    return verify(only_reading);
+  }
   int result = cli::ok;
-  const auto all = storage::shard_directories(options.settings.get_text("data.directory"));
-  for (const auto& shard : all) {
-    if (all.size() > 1 && !options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
-    if (!lacks_replica(shard)) result = std::max(result, verify_shard(options, shard));
+  const storage::shard_set all(directory);
+  for (std::size_t s = 0; s < all.directories().size(); ++s) {
+    const auto& shard = all.directories()[s];
+    if (all.has_shard_directories() && !options.json)
+      std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
+    if (!lacks_replica(shard)) result = std::max(result, verify_shard(options, all, s));
   }
   return result;
 }
@@ -132,9 +158,11 @@ int restore(const cli::restore_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
+  const storage::shard_set all(options.backup);
   for (const auto& shard : all_shards_in(options.backup)) {
     storage::require_readable(shard, target);
     from.push_back(storage::open_node_store(shard, to_read(options.settings)));
+    all.check(from.size() - 1, *from.back()->read());
   }
   system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
@@ -148,7 +176,8 @@ int restore(const cli::restore_options& options) {
     if (forgets.has_work()) std::cout << "forgotten: what is personal in " << forgets.aggregates() << " aggregates\n";
   };
   if (options.dry_run) {
-    const auto plan = storage::plan_restore(source, system, upto, storage::progress_to_stderr, &forgets);
+    const auto plan =
+        storage::plan_restore(source, system, upto, storage::progress_to_stderr, forgets.has_work() ? &forgets : nullptr, then);
     std::cout << "would restore " << storage::to_text(plan);
     say_changes(plan);
     return cli::ok;
@@ -174,6 +203,11 @@ int recover(const config::values& settings, bool yes) {
               << " a cluster of one. Do so only when a majority of its cluster is lost for good:\nwhat the lost nodes had answered "
                  "last may be missing, and they must not run again. With --yes, it is done.\n";
     return cli::failed;
+  }
+  const storage::shard_set all(directory);
+  for (std::size_t s = 0; const auto& shard : all_shards_in(directory)) {
+    if (const auto replica = cluster::read_replica(replica_parts_of(shard, to_read(settings)))) all.check(s, *replica->read());
+    ++s;
   }
   auto store = store_options_of(settings);
   store.state.must_exist = true;

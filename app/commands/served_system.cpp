@@ -77,14 +77,34 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   return o;
 }
 
+// A node that joins no other one would begin a lost shard anew, empty. All directories are made before any data, so one that is missing
+// beside data was lost.
+void require_all_shards(const std::filesystem::path& directory, const cluster::node_settings& c) {
+  const auto is_own = [&c](const std::string& address) { return address == c.links.listen || address == c.links.advertise; };
+  std::string missing;
+  bool has_data = false;
+  for (shard_id shard = 0; shard < c.shards; ++shard) {
+    const auto name = storage::name_of_shard(shard);
+    has_data = has_data || std::filesystem::exists(directory / name / storage::data_file_name);
+    if (!std::filesystem::exists(directory / name)) missing.append(missing.empty() ? "" : ", ").append(name);
+  }
+  if (has_data && !missing.empty() && std::ranges::all_of(c.join, is_own))
+    throw config::config_error(directory.string() + " lacks " + missing +
+                               "; restore a backup, or name in cluster.join a node that has the data. If there were fewer shards, set "
+                               "cluster.shards back");
+  for (shard_id shard = 0; !has_data && shard < c.shards; ++shard)
+    storage::make_private_directories(directory / storage::name_of_shard(shard));
+}
+
 // Data in one shard and data in several lie in different places. Without this check, those that are there would look lost.
 std::filesystem::path directory_of(const config::node_settings& s, const std::string& scope) {
   auto directory = std::filesystem::path(s.data_directory) / scope;
   const auto shards = s.cluster.node.empty() ? 1 : s.cluster.shards;
-  const bool has_more = std::filesystem::exists(directory / storage::name_of_shard(shards));
+  const bool has_more = storage::shards_in(directory) > (shards > 1 ? shards : 0);
   if (has_more || (shards > 1 && std::filesystem::exists(directory / storage::data_file_name)))
     throw config::config_error(directory.string() + " has data in " + (has_more ? "more" : "fewer") + " shards than " +
                                std::to_string(shards) + ", which cannot change; set cluster.shards back, or choose another data.directory");
+  if (shards > 1) require_all_shards(directory, s.cluster);
   return directory;
 }
 

@@ -84,7 +84,10 @@ void sharded_door::ask(command_request request, answer_handler on_answer) {
     on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { parts_.outlast_leases([=] { tell(a); }); };
   if (const auto id = request.id) return door_of(context.index, *id).ask(std::move(request), std::move(on_answer));
   const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
-  const auto anywhere = [&] { return request.idempotency ? request.idempotency->key[0] : random_.next(); };
+  const auto by_key = [&](const idempotency_key& k) {
+    return parts_.homes != nullptr ? parts_.homes->of_request(context.index, k) : storage::shard_of_key(k, static_cast<shard_id>(count()));
+  };
+  const auto anywhere = [&] { return request.idempotency ? by_key(*request.idempotency) : random_.next(); };
   auto& door = *shards_[placed ? *placed : anywhere() % count()];
   door.ask(std::move(request), std::move(on_answer));
 }
@@ -276,7 +279,8 @@ void sharded_door::backup(const backup_request& wanted, std::function<void(std::
   parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());
-    const auto all = std::make_shared<gathering>(count(), [=](std::optional<rejection> failed) {
+    const auto all = std::make_shared<gathering>(count(), [=, this](std::optional<rejection> failed) {
+      if (!failed) failed = parts_.complete_backup(wanted.directory);
       for (std::size_t s = 0; failed && !wanted.incremental && s < made->size(); ++s)
         if ((*made)[s]) std::filesystem::remove_all(directory / storage::name_of_shard(s));
       done(std::move(failed));

@@ -32,6 +32,8 @@ class sharded_door final : public front_door {
     /// Calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
     std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); };
     bool learns_homes = false;  ///< it refuses requests until `homes` has learnt; else only while a shard is elsewhere
+    /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
+    std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};
   };
   explicit sharded_door(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 

@@ -19,28 +19,8 @@ std::size_t bytes_of(const member& m) noexcept {
   return bytes;
 }
 
-// FROZEN, with the two functions below: docs/formats/tables.md.
+// FROZEN: docs/formats/tables.md.
 constexpr const char* members_prefix = "members/";
-
-std::string encode_offsets(const offset_map& offsets) {
-  std::string out;
-  for (const auto& [key, at] : offsets) {
-    wire::put_bytes(out, key.first);
-    wire::put_varint(out, key.second);
-    wire::put_varint(out, at.offset);
-    wire::put_bytes(out, at.metadata);
-  }
-  return out;
-}
-
-offset_map decode_offsets(std::string_view bytes) {
-  offset_map offsets;
-  for (wire::reader in(bytes); !in.done();) {
-    const partition_key key{std::string(in.bytes()), static_cast<std::uint32_t>(in.varint())};
-    offsets[key] = {in.varint(), std::string(in.bytes())};
-  }
-  return offsets;
-}
 
 std::size_t text_bytes_of(const offset_map& offsets) noexcept {
   std::size_t sum = 0;

@@ -154,14 +154,6 @@ class group {
   std::int64_t not_before_ms_ = 0, deadline_ms_ = 0;  // of this step of a rebalance
 };
 
-using partition_key = std::pair<std::string, std::uint32_t>;  ///< topic::key, and the partition
-
-struct committed_offset {
-  std::uint64_t offset = 0;  ///< the next one to read
-  std::string metadata;      ///< the reader's own
-};
-using offset_map = std::map<partition_key, committed_offset>;
-
 /// A partition of which a reader by HTTP has a batch.
 struct lease {
   std::uint64_t number = 0;

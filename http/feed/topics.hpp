@@ -13,15 +13,10 @@
 #include <vector>
 
 #include "behaviors/core/declaration.hpp"
+#include "behaviors/core/feed_offsets.hpp"
 #include "behaviors/core/feed_source.hpp"
 
 namespace crema::feed {
-
-/// The aggregates of a shard are counted in so many buckets. A partition is some of them.
-inline constexpr std::uint32_t buckets = 16;
-constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexcept {
-  return static_cast<std::uint32_t>(id / shards % buckets);
-}
 
 /// The events of one partition, among those of its shard.
 struct selection {
@@ -40,7 +35,7 @@ struct topic {
   const system_declaration* declared = nullptr;
   std::optional<std::uint16_t> context;
   std::uint32_t shards = 1;
-  std::uint32_t parts = 8;  ///< partitions in each shard
+  std::uint32_t parts = default_parts;  ///< partitions in each shard
 
   std::uint32_t partitions() const noexcept { return shards * parts; }
   bool has(std::int64_t partition) const noexcept { return partition >= 0 && partition < partitions(); }

@@ -151,7 +151,8 @@ void router::answer_other_nodes(const std::function<void(std::function<void()> w
   };
   for (auto& m : all_) {
     if (auto* const others = m.door.others()) answer(m, *others);
-    for (auto* const shard : m.door.shards()) answer(m, *shard->others());
+    for (auto* const shard : m.door.shards())
+      if (auto* const others = shard->others()) answer(m, *others);
   }
 }
 

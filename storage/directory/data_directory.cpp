@@ -91,10 +91,10 @@ int try_lock(int file, int how) { return flock(file, how | LOCK_NB) == 0 ? 0 : e
 
 std::string name_of_shard(std::size_t shard) { return "shard-" + std::to_string(shard); }
 
-std::vector<fs::path> shard_directories(const fs::path& directory) {
-  std::vector<fs::path> all;
-  while (fs::exists(directory / name_of_shard(all.size()))) all.push_back(directory / name_of_shard(all.size()));
-  return all.empty() ? std::vector{directory} : all;
+std::size_t shards_in(const fs::path& directory) {
+  std::size_t count = 64;  // the most that cluster.shards allows
+  while (count > 0 && !fs::exists(directory / name_of_shard(count - 1))) --count;
+  return count;
 }
 
 std::optional<directory_contents> read_contents(const fs::path& directory) {

@@ -25,8 +25,8 @@ inline constexpr const char* no_replica_file_name = "no-replica";  ///< in a sha
 
 /// Of one shard among several, in a data directory or a backup.
 std::string name_of_shard(std::size_t shard);
-/// Where the data in `directory` lie: itself, or the directories of its shards.
-std::vector<std::filesystem::path> shard_directories(const std::filesystem::path& directory);
+/// One more than the highest shard that has a directory in this one. 0: none has.
+std::size_t shards_in(const std::filesystem::path& directory);
 
 enum class directory_state : std::uint8_t {
   being_made,      ///< nothing in it was ever relied upon

@@ -117,6 +117,7 @@ enum difference_flag : std::uint16_t {
   other_lane_context = 128,
   other_trace_state = 256,
   has_first_id = 512,
+  has_first_history = 1024,
 };
 constexpr unsigned conversation_flags = other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state;
 
@@ -177,11 +178,13 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
   if (m.due_ms > 0) flags |= is_timer;
   if (m.ref.where.context != m.to.context) flags |= other_lane_context;
   if (m.first_id.sequence != 0) flags |= has_first_id;
+  if (m.first_history != 0) flags |= has_first_history;
   out.varint(flags);
   put_differences(out, flags, m.from, m.correlation, m.trace);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
   if ((flags & other_lane_context) != 0) out.varint(m.ref.where.context);
   if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
+  if ((flags & has_first_history) != 0) out.fixed64(m.first_history);
   out.varint(m.ref.where.partition);
   put_address(out, m.to);
   out.varint(m.causation);
@@ -189,13 +192,15 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
-  const auto flags = read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id);
+  const auto flags = read_flags(
+      in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id | has_first_history);
   stored_message m;
   read_differences(in, flags, m.from, m.correlation, m.trace, by);
   m.compensating = (flags & is_compensating) != 0;
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
   if ((flags & other_lane_context) != 0) m.ref.where.context = static_cast<std::uint16_t>(in.varint());
   if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
+  if ((flags & has_first_history) != 0) m.first_history = in.fixed64();
   m.ref.where.partition = static_cast<std::uint16_t>(in.varint());
   read_address(in, m.to);
   if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;

@@ -72,9 +72,10 @@ struct stored_message {
   std::uint64_t causation = 0;  ///< sequence of the record whose event made it; 0 before that is appended
   address correlation;          ///< the aggregate with which the conversation began
   trace_context trace;
-  bool compensating = false;  ///< part of undoing a failed chain: views skip its effects
-  std::int64_t due_ms = 0;    ///< > 0: a timer, not deliverable before this wall-clock time
-  message_id first_id;        ///< the one it had before: in the shard that it came from, or when it became a dead letter; else 0
+  bool compensating = false;        ///< part of undoing a failed chain: views skip its effects
+  std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
+  message_id first_id;              ///< the one it had before: in the shard that it came from, or when it became a dead letter; else 0
+  std::uint64_t first_history = 0;  ///< of a notification that was restored: the history to which `first_id` belongs; else 0
   value payload;
 
   /// Under which a notification is known outside, whatever record has put it.

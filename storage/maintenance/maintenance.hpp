@@ -117,6 +117,7 @@ struct restore_report {
   timestamp last_time;                              ///< of its record
   std::map<std::string, std::uint64_t> records_of;  ///< by context
   std::size_t respelled = 0;                        ///< spellings of phone numbers that were rewritten
+  std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each
 };
 
 /// A target as an offset. A time keeps everything up to the last record that is not later; a clock that ran back by less than a second is
@@ -125,15 +126,15 @@ struct restore_report {
 /// future of `now` or before the first record; and for a time that came more than once, with the offsets among which to choose.
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now);
 
-/// What `restore` would keep. Writes nothing, and throws as it does.
+/// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr);
+                            const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr, shard_id shards = 0);
 
 /// Replays the journal of `from` into the empty `to`, which may have another number of shards (redistribution.hpp), up to a target that
 /// resolve_target gave. A chain that the cut leaves half-finished is undone at the next start. What follows is another history than what
 /// followed in `from`: `new_history` is its id, random. `forgets` comes new, and takes out what is personal of those whom it has to.
-/// Throws storage_error: format (`to` is not empty, `from` is of another system, there is nothing of somebody who is to be forgotten),
-/// corrupt (a record of `from` is damaged), and what a write throws.
+/// Throws storage_error: format (`to` is not empty, `from` is of another system or lacks a shard, there is nothing of somebody who is to be
+/// forgotten), corrupt (a record of `from` is damaged), and what a write throws.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
                        const restore_target& resolved, const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr);
 std::string to_text(const restore_report& report);

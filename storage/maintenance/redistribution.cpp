@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <numeric>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -74,7 +75,7 @@ class joined_shards {
       now(m.causation);
       if (r.arrived_from)
         m.first_id = {};
-      else
+      else if (m.first_history == 0)
         now(m.first_id.sequence);
     };
     for (auto& m : r.messages) {
@@ -132,15 +133,36 @@ class joined_shards {
   timestamp last_;
 };
 
+// Contexts whose aggregates share their numbers and so their shards: an order, its payment and its drink. For each context, the first of
+// its family. A policy tells the sender's own number unless it names another; an ask does so where the partner has no numbers of its own.
+std::vector<std::uint16_t> families_of(const system_declaration& system) {
+  std::vector<std::uint16_t> first(system.contexts.size());
+  std::iota(first.begin(), first.end(), std::uint16_t{0});
+  const auto join = [&](const context_declaration& sender, const context_declaration& receiver) {
+    const auto a = first[sender.index], b = first[receiver.index];
+    if (!receiver.key_of) std::replace(first.begin(), first.end(), std::max(a, b), std::min(a, b));
+  };
+  for (const auto& p : system.policies)
+    if (!p.to) join(*system.recorder_of(*p.event), system.contexts[p.receiver]);
+  const auto creates = [](const verb_declaration& v) { return v.on == verb::create; };
+  for (const auto& c : system.contexts)
+    for (const auto& a : c.asks)
+      if (const auto& partner = *system.receiver_of(*a.command); !a.only_reads && std::ranges::none_of(partner.resource->verbs, creates))
+        join(c, partner);
+  return first;
+}
+
 // Looks at all records twice first: place(), then look(). They keep their sequences.
 class divided_shards {
  public:
   divided_shards(const system_declaration& system, shard_id shards, std::uint16_t partitions)
-      : system_(system), shards_(shards), partitions_(partitions), homes_(system.contexts.size()) {}
+      : system_(system), shards_(shards), partitions_(partitions), families_(families_of(system)), homes_(system.contexts.size()) {}
 
-  // Those that are placed say so by their first event.
+  // Those that are placed say so by their first event, or by the dead letter that would make them.
   void place(const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
+    if (is_dead_creation(r) && !context.key_of)
+      remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject.id, shards_)));
     if (r.events.empty() || (!context.key_of && !context.home_of) || known_home(r.subject)) return;
     if (!context.home_of) return remember(r.subject, shard_of(crema::home_of(r.subject.key), shards_));
     auto state = context.state->make();
@@ -157,6 +179,9 @@ class divided_shards {
     if (!has_no_subject(r)) {
       here = {static_cast<std::uint8_t>(home_of(r)), partition_of(r.subject, partitions_, shards_)};
       if (!r.events.empty()) remember(r.subject, here.home);
+      remember_key(r, here.home);
+    } else if (r.dead_lettered) {  // a notification
+      here.home = notes_[r.consumed.front().id.sequence].home;
     }
     notes_.resize(r.sequence + 1);
     notes_[r.sequence] = here;
@@ -168,7 +193,7 @@ class divided_shards {
   }
 
   void take(journal_record r, const record_taker& give) const {
-    if (has_no_subject(r)) return take_without_subject(r, give);
+    if (has_no_subject(r) && !r.dead_lettered) return take_without_subject(r, give);
     const auto [home, partition] = notes_[r.sequence];
     const auto is_here = [&, here = home](std::uint64_t sequence) {
       return sequence < notes_.size() && (notes_[sequence].home == here || notes_[sequence].home == everywhere);
@@ -199,6 +224,19 @@ class divided_shards {
     give(std::move(r), home);
   }
 
+  // Also of aggregates that are not made yet: they will be, beside those that have their number.
+  old_homes all_homes() const {
+    old_homes all{homes_, keys_};
+    for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(homes_.size()); ++context) {
+      auto& own = all.numbers[context];
+      for (std::size_t other = 0; other < homes_.size(); ++other)
+        if (families_[other] == families_[context]) own.resize(std::max(own.size(), homes_[other].size()));
+      for (std::uint64_t id = 1; id < own.size(); ++id)
+        if (const auto home = family_home({context, id, {}})) own[id] = static_cast<std::uint8_t>(*home + 1);
+    }
+    return all;
+  }
+
  private:
   static constexpr std::uint8_t everywhere = 0xFF;  // each shard has what it needs of it
   struct note {
@@ -212,20 +250,42 @@ class divided_shards {
     if (const auto known = known_home(r.subject)) return *known;
     if (!r.confirmed.empty()) return notes_[r.confirmed.front().id.sequence].home;
     const auto by_number = shard_of(r.subject.id, shards_);
+    if (r.dead_lettered) return home_of(r.dead_lettered->message, by_number);  // it is replayed in its own shard
+    if (const auto beside = family_home(r.subject)) return *beside;
     return r.correlation == r.subject ? by_number : known_home(r.correlation).value_or(by_number);
   }
 
   // Of its receiver.
   shard_id home_of(const stored_message& m, shard_id sender) const {
     if (m.due_ms > 0 || is_notification(m.ref)) return sender;
-    if (const auto known = known_home(m.to)) return *known;
-    if (m.to.id != 0 && m.to.id == m.from.id) return sender;
+    if (const auto known = family_home(m.to)) return *known;
     return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(sender);
   }
 
   std::optional<shard_id> known_home(const address& a) const {
     const auto& all = homes_[a.context];
     return a.id < all.size() && all[a.id] != 0 ? std::optional<shard_id>(all[a.id] - 1U) : std::nullopt;
+  }
+
+  // Its own, or that of another one with its number.
+  std::optional<shard_id> family_home(const address& a) const {
+    auto home = known_home(a);
+    for (std::uint16_t other = 0; !home && other < static_cast<std::uint16_t>(families_.size()); ++other)
+      if (families_[other] == families_[a.context]) home = known_home({other, a.id, {}});
+    return home;
+  }
+
+  static bool is_dead_creation(const journal_record& r) noexcept { return r.dead_lettered && r.dead_lettered->creates; }
+
+  // Of a request that makes an aggregate which may live anywhere.
+  void remember_key(const journal_record& r, shard_id home) {
+    const auto& context = system_.contexts[r.subject.context];
+    const auto& key = r.dead_lettered ? r.dead_lettered->idempotency : r.idempotency;
+    const bool creates = is_dead_creation(r) || (!r.events.empty() && r.version == r.events.size());
+    if (!key || !creates || context.key_of || context.home_of) return;
+    const std::string bytes(as_bytes(key->key));
+    keys_.erase(bytes);  // it may have expired, and was used again
+    if (home != shard_of_key(*key, shards_)) keys_.emplace(bytes, home);
   }
 
   void remember(const address& a, shard_id home) {
@@ -263,6 +323,8 @@ class divided_shards {
   const system_declaration& system_;
   const shard_id shards_;
   const std::uint16_t partitions_;
+  const std::vector<std::uint16_t> families_;
+  decltype(old_homes::keys) keys_;
   std::vector<std::vector<std::uint8_t>> homes_;  // by context and number: the shard, + 1; 0: no such aggregate
   std::vector<note> notes_;                       // by sequence
   std::set<message_id> waiting_;                  // messages that are not consumed …
@@ -271,19 +333,23 @@ class divided_shards {
 
 }  // namespace
 
-void redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
-                  const std::function<void(const record_taker&, bool is_last)>& read, const record_taker& write) {
+old_homes redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
+                       const std::function<void(const record_taker&, bool is_last)>& read, const record_taker& write) {
   const auto read_as_one = [&](bool is_last, const joined_shards::taker& take) {
     if (shards.before == 1 && !shards.keys_change) return read([&](journal_record r, shard_id) { take(std::move(r)); }, is_last);
     joined_shards joined(shards.before, partitions);
     read([&](journal_record r, shard_id from) { joined.take(std::move(r), from, take); }, is_last);
     joined.finish(take);
   };
-  if (shards.then == 1) return read_as_one(true, [&](journal_record r) { write(std::move(r), 0); });
+  if (shards.then == 1) {
+    read_as_one(true, [&](journal_record r) { write(std::move(r), 0); });
+    return {};
+  }
   divided_shards divided(system, shards.then, partitions);
   read_as_one(false, [&](const journal_record& r) { divided.place(r); });
   read_as_one(false, [&](const journal_record& r) { divided.look(r); });
   read_as_one(true, [&](journal_record r) { divided.take(std::move(r), write); });
+  return divided.all_homes();
 }
 
 }  // namespace crema::storage

@@ -4,6 +4,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,8 +12,10 @@
 #include "behaviors/core/json.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/maintenance/group_offsets.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/redistribution.hpp"
+#include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
@@ -96,11 +99,29 @@ void check_empty(const store& to) {
   if (!is_empty(*now)) refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
 }
 
-void check_source(const store& from, const system_declaration& system) {
-  const auto now = from.read();
-  if (!now->get(table::meta, "format"))
-    refuse_format("there is no crema data to restore from; give the directory that 'crema backup' made");
-  check_format(*now, system);
+void check_source(const data_source& from, const system_declaration& system) {
+  const auto shards = static_cast<shard_id>(from.size());
+  for (shard_id s = 0; s < shards; ++s) {
+    const auto now = from[s]->read();
+    if (!now->get(table::meta, "format"))
+      refuse_format("there is no crema data to restore from; give the directory that 'crema backup' made");
+    check_format(*now, system);
+    require_shard_place(*now, {s, shards}, "the data to restore from");
+  }
+}
+
+// A receiver knows a repeated notification by its id, so that must not change with the history. False: the record has none to be noted.
+bool keep_notification_ids(journal_record& r, std::uint64_t history) {
+  bool changed = false;
+  const auto keep = [&](stored_message& m) {
+    if (m.ref.where.partition != notification_partition || m.first_history != 0) return;
+    m.first_id = m.known_as();
+    m.first_history = history;
+    changed = true;
+  };
+  for (auto& m : r.messages) keep(m);
+  if (r.dead_lettered) keep(r.dead_lettered->message);
+  return changed;
 }
 
 // Gives every phone number its canonical spelling. Aggregates whose keys were two spellings of one number become one, under the number of
@@ -298,52 +319,162 @@ void finish_equally(std::deque<replay>& shards, timestamp at) {
   for (auto& s : shards) s.flush();
 }
 
-// Consumer groups count events, so their offsets hold only where each shard keeps all of its own.
-void keep_group_offsets(const data_source& from, const std::deque<replay>& replayed, store& to) {
-  for (std::size_t s = 0; s < from.size(); ++s)
-    if (replayed[s].end() < next_sequence(*from[s]->read())) return;
-  const auto prefix = std::string(feed_notes_prefix) + group_offsets_prefix;
-  const auto then = from.front()->read();
-  const auto at = then->open(table::meta);
-  if (!at->seek(prefix) || !at->key().starts_with(prefix)) return;
-  const auto tx = to.write();
-  do tx->put(table::meta, at->key(), at->value());
-  while (at->next() && at->key().starts_with(prefix));
-  tx->commit();
-}
-
 std::uint64_t highest_number(const data_source& from, std::string_view key) {
   std::uint64_t highest = 0;
   for (const auto* const s : from) highest = std::max(highest, read_number(*s->read(), table::meta, key).value_or(0));
   return highest;
 }
 
-// So that no number is allocated twice, and each is found: homes.hpp.
-void note_old_numbers(const data_source& from, const data_target& to, const system_declaration& system, bool same_shards) {
-  for (auto* const s : to) {
-    const auto tx = s->write();
-    for (const auto& c : system.contexts) {
-      const auto allocated = highest_number(from, counter_key(c.index));
-      const auto before = same_shards ? highest_number(from, allocated_before_key(c.index)) : allocated;
-      if (!same_shards && allocated > 0) tx->put(table::meta, counter_key(c.index), number_key(allocated));
-      if (to.size() > 1 && before > 0) tx->put(table::meta, allocated_before_key(c.index), number_key(before));
-    }
-    tx->commit();
+// What follows the prefix, of the keys of `meta` in all shards.
+std::set<std::string> names_under(const data_source& from, std::string_view prefix) {
+  std::set<std::string> names;
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    const auto at = now->open(table::meta);
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+      names.emplace(at->key().substr(prefix.size()));
   }
+  return names;
 }
 
-// Finds what has to be changed on the way.
-restore_report survey(const data_source& from, const system_declaration& system, const restore_target& upto,
-                      const progress_handler& progress, respelling& spellings, eraser* forgets) {
-  auto report = walk(from, system, upto, progress, "records looked at", [&](journal_record& record, std::string_view, shard_id) {
-    spellings.look(record);
-    spellings.respell(record);
-    if (forgets != nullptr) forgets->look(record);
-  });
-  if (forgets != nullptr) forgets->require_found();
-  report.respelled = spellings.spellings();
-  return report;
+// Those that some shards have, and merged_log leaves out.
+std::uint64_t events_behind_cut(const data_source& from) {
+  const auto end = merged_log(from).end_offset() / from.size();
+  std::uint64_t events = 0;
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    if (next_sequence(*now) == end) continue;
+    for (journal_reader log(*now, end); const auto raw = log.next();)
+      if (raw->sequence >= end && raw->intact()) events += decode_head(raw->sequence, raw->body).events;
+  }
+  return events;
 }
+
+// All of a restore but the writing of records, so that a dry run reports the same.
+class conversion {
+ public:
+  /// Gets each record with its new shard, and its stored body unless the record has changed.
+  using writer = std::function<void(journal_record, std::optional<std::string_view>, shard_id)>;
+
+  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards,
+             const progress_handler& progress, eraser* forgets)
+      : from_(from), system_(system), upto_(upto), progress_(progress), forgets_(forgets), spellings_(system) {
+    check_source(from, system);
+    if (forgets != nullptr || !system.formats.country.empty()) survey();
+    change_ = {static_cast<shard_id>(from.size()), shards, spellings_.spellings() > 0};
+    groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
+    for (const auto* const s : from) histories_.push_back(std::stoull(history_of(*s), nullptr, 16));
+  }
+
+  /// Once. `doing` is what the progress of the last pass is called.
+  restore_report run(const std::string& doing, const writer& write) {
+    const auto give = [&](journal_record r, std::optional<std::string_view> body, shard_id shard) {
+      groups_->take_new(r, shard);
+      dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
+      write(std::move(r), body, shard);
+    };
+    if (change_.moves()) {
+      const auto read_all = [&](const record_taker& take, bool is_last) {
+        read(is_last ? doing : looking, is_last, [&](journal_record r, auto, shard_id shard) { take(std::move(r), shard); });
+      };
+      homes_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
+        spellings_.merge(r);
+        give(std::move(r), std::nullopt, shard);
+      });
+    } else {
+      read(doing, true, give);
+    }
+    report_.respelled = spellings_.spellings();
+    list_lost_events();
+    list_lost_names();
+    list_lost_notes();
+    return report_;
+  }
+
+  /// What does not follow from the records: where old numbers live, that none is allocated twice, and the offsets of consumer groups.
+  void write_notes(store& to, shard_id shard) const {
+    const auto tx = to.write();
+    if (change_.moves())
+      homes::write(*tx, homes_, shard);
+    else
+      homes::copy(*from_[shard]->read(), *tx, system_.contexts.size());
+    for (const auto& c : system_.contexts) {
+      const auto key = counter_key(c.index);
+      const auto own = read_number(*tx, table::meta, key).value_or(0);
+      const auto old = read_number(*tx, table::meta, allocated_before_key(c.index)).value_or(0);
+      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, key) : 0); allocated > own)
+        tx->put(table::meta, key, number_key(allocated));
+    }
+    if (shard == 0) groups_->write(*tx);
+    tx->commit();
+  }
+
+  static constexpr const char* looking = "records looked at";
+
+ private:
+  // Finds what has to be changed on the way.
+  void survey() {
+    walk(from_, system_, upto_, progress_, looking, [&](journal_record& record, std::string_view, shard_id) {
+      spellings_.look(record);
+      spellings_.respell(record);
+      if (forgets_ != nullptr) forgets_->look(record);
+    });
+    if (forgets_ != nullptr) forgets_->require_found();
+  }
+
+  void read(const std::string& doing, bool is_last, const writer& take) {
+    report_ = walk(from_, system_, upto_, progress_, doing, [&](journal_record& r, std::string_view body, shard_id shard) {
+      if (is_last) groups_->take_old(r, shard);
+      spellings_.respell(r);
+      const bool erased = forgets_ != nullptr && forgets_->erase(r);  // before it is placed: a pseudonym has another lane
+      const bool changed = keep_notification_ids(r, histories_[shard]) || erased;
+      take(std::move(r), changed ? std::nullopt : std::optional(body), shard);
+    });
+  }
+
+  // Behind a target, the journal may be damaged, so it is not read.
+  void list_lost_events() {
+    if (upto_.sequence) {
+      const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
+      if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
+        report_.not_kept.push_back("what was recorded after offset " + std::to_string(report_.last_offset) + " (--to)");
+    } else if (const auto events = events_behind_cut(from_); events > 0) {
+      report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
+    }
+  }
+
+  void list_lost_names() {
+    auto& all = report_.not_kept;
+    all.emplace_back("the history: a reader that keeps its own place in the events has to begin again");
+    if (!change_.moves()) return;
+    for (const auto& v : system_.views)
+      if (highest_number(from_, view_number_key(v.index)) > 0) all.push_back("the numbers of the rows of /" + v.resource.collection);
+    if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
+  }
+
+  void list_lost_notes() {
+    auto& all = report_.not_kept;
+    for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
+    for (const auto& group : names_under(from_, std::string(feed_notes_prefix) + "members/"))
+      all.push_back("the members of group '" + group + "': they join again");
+    for (const auto& context : names_under(from_, "stopped:")) all.push_back("that context '" + context + "' is stopped: it runs");
+    if (highest_number(from_, forgotten_key()) > 0)
+      all.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
+  }
+
+  const data_source& from_;
+  const system_declaration& system_;
+  const restore_target& upto_;
+  const progress_handler& progress_;
+  eraser* const forgets_;
+  respelling spellings_;
+  shard_change change_;
+  std::unique_ptr<group_offsets> groups_;
+  std::vector<std::uint64_t> histories_;  // by shard
+  old_homes homes_;
+  std::size_t dead_letters_ = 0;
+  restore_report report_;
+};
 
 }  // namespace
 
@@ -379,55 +510,27 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 }
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const progress_handler& progress, eraser* forgets) {
-  for (const auto* const s : from) check_source(*s, system);
-  respelling spellings(system);
-  return survey(from, system, resolved, progress, spellings, forgets);
+                            const progress_handler& progress, eraser* forgets, shard_id shards) {
+  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, progress, forgets);
+  return records.run(conversion::looking, [](const journal_record&, auto, shard_id) {});
 }
 
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
                        const restore_target& resolved, const progress_handler& progress, eraser* forgets) {
   for (const auto* const s : to) check_empty(*s);
-  for (const auto* const s : from) check_source(*s, system);
-  respelling spellings(system);
-  if (forgets != nullptr || !system.formats.country.empty()) survey(from, system, resolved, progress, spellings, forgets);
+  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), progress, forgets);
   const auto partitions = partitions_of(*from.front());
   const auto shards = static_cast<shard_id>(to.size());
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
 
-  const shard_change change{static_cast<shard_id>(from.size()), shards, spellings.spellings() > 0};
-  const bool moves = change.before != change.then || change.keys_change;
-  restore_report report;
-  // Calls take(record, its stored body unless something was erased, its shard) for each.
-  const auto read = [&](const std::string& doing, const auto& take) {
-    report = walk(from, system, resolved, progress, doing, [&](journal_record& r, std::string_view body, shard_id shard) {
-      spellings.respell(r);
-      const bool changed = forgets != nullptr && forgets->erase(r);  // before it is placed: a pseudonym has another lane
-      take(r, changed ? std::nullopt : std::optional(body), shard);
-    });
-  };
   std::deque<replay> into;
   for (auto* const s : to) into.emplace_back(*s, system);
-  if (moves) {
-    const auto write = [&](journal_record r, shard_id shard) {
-      spellings.merge(r);
-      auto body = encode_body(r);
-      into[shard].take(std::move(r), std::move(body));
-    };
-    const auto read_all = [&](const record_taker& take, bool is_last) {
-      read(is_last ? "records restored" : "records looked at", [&](journal_record& r, auto, shard_id shard) { take(std::move(r), shard); });
-    };
-    redistribute(system, change, partitions, read_all, write);
-  } else {
-    read("records restored", [&](journal_record& r, std::optional<std::string_view> unchanged, shard_id shard) {
-      auto body = unchanged ? std::string(*unchanged) : encode_body(r);
-      into[shard].take(std::move(r), std::move(body));
-    });
-    keep_group_offsets(from, into, *to.front());
-  }
+  auto report = records.run("records restored", [&](journal_record r, std::optional<std::string_view> unchanged, shard_id shard) {
+    auto body = unchanged ? std::string(*unchanged) : encode_body(r);
+    into[shard].take(std::move(r), std::move(body));
+  });
   finish_equally(into, report.last_time);
-  note_old_numbers(from, to, system, !moves);
-  report.respelled = spellings.spellings();
+  for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s);
   for (auto* const s : to) {
     note_spellings(*s, system);
     begin_making(*s, making::views);  // the rest of it is there

@@ -475,6 +475,7 @@ std::string to_text(const restore_report& report) {
   if (report.records == 0) return out + "\n";
   out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time) + "\n";
   for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
+  for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   return out;
 }
 

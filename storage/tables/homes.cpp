@@ -1,8 +1,24 @@
 #include "storage/tables/homes.hpp"
 
+#include "behaviors/core/text.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
+
+namespace {
+
+constexpr std::string_view home_notes_prefix = "home/", home_keys_prefix = "home/key/";
+constexpr std::uint64_t numbers_in_note = 4096;
+
+std::string home_note_key(std::uint16_t context, std::uint64_t id) {
+  return std::string(home_notes_prefix) + std::to_string(context) + "/" + std::to_string(id / numbers_in_note);
+}
+
+std::string home_note_key(std::string_view idempotency_key) { return std::string(home_keys_prefix) + to_hex(idempotency_key); }
+
+bool has_bit(std::string_view bits, std::uint64_t n) noexcept { return n / 8 < bits.size() && (bits[n / 8] >> n % 8 & 1) != 0; }
+
+}  // namespace
 
 std::uint64_t homes::allocated_before(std::uint16_t context) const {
   auto& known = allocated_before_[context];
@@ -21,53 +37,86 @@ void homes::note_highest_old(const snapshot& now) const {
 shard_id homes::of(std::uint16_t context, std::uint64_t id) const {
   const auto by_number = shard_of(id, shards_);
   if (!is_old(context, id)) return by_number;
-  if (has_learnt_) return learnt_[context][id] == 0 ? by_number : learnt_[context][id] - 1U;
-  for (shard_id shard = 0; shard < shards_; ++shard) {
-    const auto now = state_of_(shard).read();
-    for (const auto& where : {collection_ref{false, context}, archive_of(context)})
-      if (now->get(table::state, row_key(where, id))) return shard;
-  }
+  if (has_learnt_) return learnt_.numbers[context][id] == 0 ? by_number : learnt_.numbers[context][id] - 1U;
+  for (shard_id shard = 0; shard < shards_; ++shard)
+    if (has_bit(state_of_(shard).read()->get(table::meta, home_note_key(context, id)).value_or(""), id % numbers_in_note)) return shard;
   return by_number;
+}
+
+shard_id homes::of_request(std::uint16_t context, const idempotency_key& key) const {
+  const auto by_key = shard_of_key(key, shards_);
+  if (allocated_before(context) == 0) return by_key;
+  if (has_learnt_) {
+    const auto found = learnt_.keys.find(as_bytes(key.key));
+    return found == learnt_.keys.end() ? by_key : found->second;
+  }
+  for (shard_id shard = 0; shard < shards_; ++shard)
+    if (state_of_(shard).read()->get(table::meta, home_note_key(as_bytes(key.key)))) return shard;
+  return by_key;
+}
+
+void homes::write(transaction& tx, const old_homes& all, shard_id shard) {
+  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(all.numbers.size()); ++context) {
+    const auto& numbers = all.numbers[context];
+    if (numbers.size() > 1) tx.put(table::meta, allocated_before_key(context), number_key(numbers.size() - 1));
+    for (std::uint64_t first = 0; first < numbers.size(); first += numbers_in_note) {
+      std::string bits(numbers_in_note / 8, '\0');
+      for (std::uint64_t n = 0; n < numbers_in_note && first + n < numbers.size(); ++n)
+        if (numbers[first + n] == shard + 1) bits[n / 8] = static_cast<char>(bits[n / 8] | 1 << n % 8);
+      tx.put(table::meta, home_note_key(context, first), bits);
+    }
+  }
+  for (const auto& [key, home] : all.keys)
+    if (home == shard) tx.put(table::meta, home_note_key(key), key);
+}
+
+void homes::copy(const snapshot& from, transaction& to, std::size_t contexts) {
+  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context)
+    if (const auto highest = from.get(table::meta, allocated_before_key(context)))
+      to.put(table::meta, allocated_before_key(context), *highest);
+  const auto at = from.open(table::meta);
+  for (bool there = at->seek(home_notes_prefix); there && at->key().starts_with(home_notes_prefix); there = at->next())
+    to.put(table::meta, at->key(), at->value());
 }
 
 std::string homes::list_old(const snapshot& now, std::size_t contexts) {
   std::string out;
-  const auto at = now.open(table::state);
   for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context) {
     const auto highest = read_number(now, table::meta, allocated_before_key(context)).value_or(0);
-    std::string bits(highest / 8 + 1, '\0');
-    for (const auto& where : {collection_ref{false, context}, archive_of(context)}) {
-      const auto last = row_key(where, highest);
-      for (bool there = at->seek(row_key(where, 1)); there && at->key() <= last; there = at->next()) {
-        const auto id = tail_number(at->key());
-        bits[id / 8] = static_cast<char>(bits[id / 8] | 1 << id % 8);
-      }
-    }
+    std::string bits;
+    for (std::uint64_t first = 0; first <= highest; first += numbers_in_note)
+      bits.append(now.get(table::meta, home_note_key(context, first)).value_or(""));
+    bits.resize(highest / 8 + 1);
     wire::put_varint(out, highest);
     out.append(bits);
   }
+  const auto at = now.open(table::meta);
+  for (bool there = at->seek(home_keys_prefix); there && at->key().starts_with(home_keys_prefix); there = at->next())
+    out.append(at->value());
   return out;
 }
 
 void homes::learn(shard_id first, const std::function<std::string(shard_id)>& listed) {
-  std::vector<std::vector<std::uint8_t>> found(allocated_before_.size());
+  old_homes found;
+  found.numbers.resize(allocated_before_.size());
   bool has_any = true;
   for (shard_id n = 0; n < shards_ && has_any; ++n) {
     const auto shard = (first + n) % shards_;
     const auto list = listed(shard);
     wire::reader in(list);
     has_any = false;
-    for (auto& of_context : found) {
+    for (auto& of_context : found.numbers) {
       const auto highest = in.varint();
       const auto bits = in.take(highest / 8 + 1);
       has_any = has_any || highest > 0;
       of_context.resize(highest + 1);
       for (std::uint64_t id = 1; id <= highest; ++id)
-        if ((bits[id / 8] >> id % 8 & 1) != 0) of_context[id] = static_cast<std::uint8_t>(shard + 1);
+        if (has_bit(bits, id)) of_context[id] = static_cast<std::uint8_t>(shard + 1);
     }
+    while (!in.done()) found.keys.emplace(in.take(sizeof idempotency_key::key), shard);
   }
   learnt_ = std::move(found);
-  for (std::size_t context = 0; context < learnt_.size(); ++context) allocated_before_[context] = learnt_[context].size();
+  for (std::size_t context = 0; context < learnt_.numbers.size(); ++context) allocated_before_[context] = learnt_.numbers[context].size();
   has_learnt_ = true;
 }
 

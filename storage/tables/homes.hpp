@@ -1,5 +1,6 @@
 // In which shard an aggregate lives. Its number says so, unless that was allocated when the data were in another number of shards
-// (storage/maintenance/redistribution.hpp): then it is looked for in all of them. Such aggregates never move.
+// (storage/maintenance/redistribution.hpp). The restore has then noted in each shard which old numbers live there, also of aggregates that
+// are not made yet. These notes never change.
 //
 // Thread-safe.
 #pragma once
@@ -7,14 +8,25 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "behaviors/core/placement.hpp"
+#include "behaviors/core/stored.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
+
+/// A request for a new aggregate that may live anywhere goes where its key says, so that a repeated one finds its answer there. FROZEN.
+constexpr shard_id shard_of_key(const idempotency_key& k, shard_id shards) noexcept { return k.key[0] % shards; }
+
+/// Where a restore has put things.
+struct old_homes {
+  std::vector<std::vector<std::uint8_t>> numbers;     ///< by context and number: the shard, + 1; 0: where the number says
+  std::map<std::string, shard_id, std::less<>> keys;  ///< idempotency keys whose answers are not where shard_of_key says
+};
 
 class homes {
  public:
@@ -25,15 +37,22 @@ class homes {
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
+  /// Of a request for a new aggregate that may live anywhere.
+  shard_id of_request(std::uint16_t context, const idempotency_key& key) const;
   /// Its number alone does not say where it lives.
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
+  /// Writes one shard's notes. FROZEN: docs/formats/tables.md.
+  static void write(transaction& tx, const old_homes& all, shard_id shard);
+  /// The same, for a restore that leaves everything in its shard.
+  static void copy(const snapshot& from, transaction& to, std::size_t contexts);
+
   /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
   void note_highest_old(const snapshot& now) const;
-  /// The old numbers that one shard has. FROZEN: docs/formats/links.md.
+  /// The old numbers and keys that one shard has. FROZEN: docs/formats/links.md.
   static std::string list_old(const snapshot& now, std::size_t contexts);
-  /// For a node on which reading a shard may mean waiting: afterwards, of() and is_old() read none. `listed`: list_old() of a shard. If
-  /// `first` has no old numbers at all, no other one is asked. One thread. Throws decode_error, and what `listed` throws.
+  /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
+  /// a shard. If `first` has no old numbers at all, no other one is asked. One thread. Throws decode_error, and what `listed` throws.
   void learn(shard_id first, const std::function<std::string(shard_id)>& listed);
   bool has_learnt() const noexcept { return has_learnt_; }
 
@@ -43,7 +62,7 @@ class homes {
   const states state_of_;
   const shard_id shards_;
   mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
-  std::vector<std::vector<std::uint8_t>> learnt_;                     // by context and old number: its shard, + 1; 0: no such aggregate
+  old_homes learnt_;
   std::atomic<bool> has_learnt_{false};
 };
 

@@ -116,7 +116,7 @@ def test_places_and_receipts_outlive_a_kill_and_a_deleted_group_begins_anew(make
     assert ids(read_to_the_end(node, "billing")) == [1, 2]
 
 
-def test_a_restore_keeps_places_only_with_all_events(make_node):
+def test_a_restore_keeps_the_places_of_groups(make_node):
     node = make_node()
     place(node)
     place(node)
@@ -126,7 +126,7 @@ def test_a_restore_keeps_places_only_with_all_events(make_node):
     first = all_events(node, context="order")[0]["offset"]
     node.stop()
     assert run("verify", "--data", node.data).returncode == 0
-    for more, expected in [([], [3]), (["--to", first], [1])]:
+    for more, expected in [([], [3]), (["--to", first], [])]:
         restored = make_node(started=False)
         done = run("restore", node.data, "--data", restored.data, *more)
         assert done.returncode == 0, done.stderr

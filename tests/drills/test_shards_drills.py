@@ -82,6 +82,33 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     books_balance(once_more)
 
 
+def test_data_that_lack_a_shard_are_refused(tmp_path):
+    backup, later = tmp_path / "backup", tmp_path / "later"
+    with leader_of_three_shards(tmp_path, {}) as node:
+        for directory in (backup, later):
+            an_order_in_each_shard(node)
+            back_up(node, directory)
+        node.stop()
+
+    def refuses(why, *command):
+        said = run(*command)
+        assert said.returncode != 0 and why in said.stderr, said
+
+    (backup / "manifest").unlink()
+    refuses("its manifest is missing", "verify", "--data", backup)
+    assert run("verify", "--data", backup, "--repair", "--yes").returncode == 0
+    shutil.copy(later / "shard-1" / "data.mdb", backup / "shard-1")
+    for directory in (later, node.data):
+        shutil.rmtree(directory / "shard-2")
+    for directory, why in [(backup, "shard-1 is of another backup"), (later, "shard-2 is missing"), (node.data, "shard-2 is missing")]:
+        refuses(why, "verify", "--data", directory)
+        refuses(why, "restore", directory, "--data", tmp_path / "restored")
+    assert not (tmp_path / "restored").exists()
+    refuses("shard-2 is missing", "cluster", "recover", "--data", node.data, "--yes")
+    refuses("lacks shard-2", "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
+            "--set", "cluster.tls=false", "--set", "cluster.shards=3")
+
+
 @pytest.mark.parametrize("names, replicas", [(NAMES, 0), (NAMES + ["n4"], 3)])
 def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
     """Of the hotel's bookings, in the shards of their rooms, guests and hosts hear in their own."""

@@ -58,6 +58,7 @@ void check_same(const stored_message& a, const stored_message& b) {
   CHECK(a.compensating == b.compensating);
   CHECK(a.due_ms == b.due_ms);
   CHECK(a.first_id == b.first_id);
+  CHECK(a.first_history == b.first_history);
   REQUIRE(b.payload.as<fill_cup>() != nullptr);
   CHECK(b.payload.as<fill_cup>()->qty == a.payload.as<fill_cup>()->qty);
 }
@@ -78,6 +79,7 @@ std::vector<stored_message> messages_that_differ() {
       [](stored_message& m) { m.trace.state = std::make_shared<const std::string>("vendor=1"); },
       [](stored_message& m) {
         m.first_id = {41, 2};
+        m.first_history = 0x0123456789abcdef;
       },
       [](stored_message& m) { m.compensating = true; },
       [](stored_message& m) { m.due_ms = 123'456; },

@@ -142,6 +142,19 @@ TEST_CASE("redistribution: who has learnt the old numbers finds them without rea
     }
 }
 
+TEST_CASE("redistribution: given some of the shards, then a restore is refused") {
+  auto three = moved(with_cups(), 3);
+  three.pop_back();
+  CHECK_THROWS_WITH(moved(three, 1), Catch::Contains("shard-2 is missing"));
+}
+
+TEST_CASE("redistribution: given a restore to before data were divided, then no old number is allocated again") {
+  const auto three = moved(with_cups(), 3);
+  const auto early = some_stores(3);
+  restore(data_source(three), data_target(early), the_system(), the_history, {9, {}}, quiet);
+  for (const auto& s : early) CHECK(read_number(*s->read(), table::meta, counter_key(cups)) == 13U);
+}
+
 TEST_CASE("redistribution: given shards that have not come equally far, then what one of them has alone is left out") {
   auto three = moved(with_cups(), 3);
   const auto whole = events_of(three).size();

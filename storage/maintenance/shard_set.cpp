@@ -1,0 +1,97 @@
+#include "storage/maintenance/shard_set.hpp"
+
+#include <algorithm>
+#include <fstream>
+
+#include "behaviors/core/text.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* copy_again = "; copy all of it again, or use another backup";
+
+// FROZEN.
+std::string manifest_line_of(const snapshot& data) {
+  const auto in = read_shard_place(data);
+  const auto end = read_chain_end(data);
+  return name_of_shard(in.shard) + " of " + std::to_string(in.shards) + " history " +
+         std::string(data.get(table::meta, "history").value_or("")) + " record " + std::to_string(end.sequence) + " checksum " +
+         to_hex(number_key(end.checksum));
+}
+
+// A node makes a log wherever it writes; a backup has none.
+bool has_log(const fs::path& shard) { return fs::exists(log_directory_of(shard)) || fs::exists(shard / no_replica_file_name); }
+
+// Of at least `count` shards.
+std::vector<fs::path> require_shards(const fs::path& directory, std::size_t count) {
+  std::vector<fs::path> all;
+  for (count = std::max(count, shards_in(directory)); all.size() < count;) {
+    const auto& shard = all.emplace_back(directory / name_of_shard(all.size()));
+    if (!fs::exists(shard / data_file_name) && !fs::exists(shard / no_replica_file_name))
+      refuse_format(directory.string() + " is not complete: " + shard.filename().string() + " is missing" + copy_again);
+  }
+  return all;
+}
+
+}  // namespace
+
+shard_set::shard_set(const fs::path& directory) {
+  std::ifstream in(directory / manifest_file_name);
+  for (std::string line; std::getline(in, line);) manifest_.push_back(line);
+  directories_ = require_shards(directory, manifest_.size());
+  if (std::ranges::all_of(directories_, has_log))
+    manifest_.clear();  // a backup that a node has served has gone on since
+  else if (lacks_manifest(directory))
+    refuse_format(directory.string() + " is not complete: its manifest is missing" + copy_again +
+                  ". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest");
+  else if (!manifest_.empty() && manifest_.size() < directories_.size())
+    refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
+  has_shard_directories_ = !directories_.empty();
+  if (!has_shard_directories_) directories_ = {directory};
+}
+
+void shard_set::check(std::size_t shard, const snapshot& data) const {
+  const auto name = directories_[shard].string();
+  require_shard_place(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
+  if (const auto found = manifest_line_of(data); !manifest_.empty() && found != manifest_[shard])
+    refuse_format(name + " is of another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
+}
+
+bool lacks_manifest(const fs::path& directory) {
+  std::ifstream in(directory / manifest_file_name);
+  const auto shards = require_shards(directory, 0);
+  return in.peek() == std::ifstream::traits_type::eof() && !shards.empty() && std::ranges::none_of(shards, has_log);
+}
+
+void write_manifest(const fs::path& backup, node_store_options options) {
+  options.state.read_only = true;
+  options.filter_bytes = 0;
+  const auto shards = require_shards(backup, 0);
+  std::string text;
+  for (shard_id s = 0; s < shards.size(); ++s) {
+    const auto copy = open_node_store(shards[s], options);
+    const auto data = copy->read();
+    require_shard_place(*data, {s, static_cast<shard_id>(shards.size())}, shards[s].string());
+    text.append(manifest_line_of(*data)).append("\n");
+  }
+  replace_file(backup / manifest_file_name, text);
+}
+
+void require_shard_place(const snapshot& data, shard_place expected, const std::string& name) {
+  if (!data.get(table::meta, "format")) return;  // check_format says so
+  const auto in = read_shard_place(data);
+  const auto is = name + " is shard " + std::to_string(in.shard) + " of " + std::to_string(in.shards);
+  if (expected.shards == 1 && in.shards > 1) refuse_format(is + "; give a directory that has all of them");
+  if (in.shards > expected.shards) refuse_format(is + ", and " + name_of_shard(expected.shards) + " is missing" + copy_again);
+  if (in.shard != expected.shard || in.shards != expected.shards)
+    refuse_format(is + ", not " + std::to_string(expected.shard) + " of " + std::to_string(expected.shards) + copy_again);
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,407 @@
+// A system that is restored into any number of shards behaves as the one that was never restored.
+//
+// A system works until it is in the middle of much: messages wait for a stopped context, steps are pending, handlers and the receiver of
+// notifications fail. Then it is stopped. One twin starts again on the same data, the other one on a restore of them. Both are asked the
+// same, and must answer the same. The restored twin is the system of the next round.
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <deque>
+#include <set>
+
+#include "behaviors/core/json.hpp"
+#include "cluster/door/sharded_door.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/layout.hpp"
+#include "tests/sim/sites/node_steps.hpp"
+#include "tests/sim/story.hpp"
+#include "tests/sim/transport.hpp"
+#include "tests/support/seeds.hpp"
+
+namespace crema::sim::restore_test {
+
+namespace {
+
+using std::chrono::milliseconds;
+using testing::chance;
+using disks = std::vector<std::unique_ptr<storage::store>>;
+
+const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
+
+disks empty_disks(std::size_t count) {
+  disks all(count);
+  for (auto& d : all) d = storage::make_memory_store();
+  return all;
+}
+
+std::string bytes_of(const wish& w, std::size_t key) {
+  auto out = std::string(http::name_of(w.verb)) + " " + w.path + " HTTP/1.1\r\nHost: localhost\r\n";
+  if (w.verb != http::method::get) out += "Idempotency-Key: " + std::to_string(key) + "\r\n";
+  if (w.body.is_null()) return out + "\r\n";
+  const auto body = dump_json(w.body);
+  return out + "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+}
+
+// Empty: nothing was made.
+std::string location_of(const http::response& r) {
+  const auto at = r.headers.find("Location: ");
+  if (at == std::string::npos) return {};
+  const auto path = r.headers.find('/', r.headers.find("//", at) + 2);
+  return r.headers.substr(path, r.headers.find('\r', path) - path);
+}
+
+// The shards of one system behind their door, from one start to one stop.
+class running_system {
+ public:
+  running_system(const story& s, actors::runtime_settings settings, disks data, milliseconds age, bool learns_homes)
+      : disks_(std::move(data)),
+        homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare().contexts.size()) {
+    std::vector<front_door*> doors;
+    for (shard_id shard = 0; shard < count(); ++shard) {
+      settings.place = {shard, count()};
+      auto& n = nodes_.emplace_back(s.declare(), settings, std::shared_ptr<storage::store>(std::shared_ptr<void>(), disks_[shard].get()));
+      n.clock().advance(age);
+      n.sink = sink;
+      if (count() > 1) connect(n, shard);
+      n.start();
+      doors.push_back(&n.node());
+    }
+    if (learns_homes)
+      homes_.learn(0, [&](shard_id shard) { return storage::homes::list_old(*disks_[shard]->read(), system().contexts.size()); });
+    if (count() > 1) sharded_.emplace(cluster::sharded_door::parts{doors, settings.sort_rows_max, settings.seed, &homes_});
+    transport_.emplace(door(), nodes_.front().clock(), settings.seed);
+    for (const auto& c : system().contexts) switch_context(c.name, true);
+    advance(milliseconds(500));
+  }
+
+  const system_declaration& system() const { return nodes_.front().system(); }
+  front_door& door() { return sharded_ ? static_cast<front_door&>(*sharded_) : nodes_.front().node(); }
+
+  exchange_ptr send(const std::string& request) { return transport_->send(request); }
+  http::response ask(const std::string& request) {
+    const auto x = send(request);
+    run_until_idle();
+    REQUIRE(x->answer);
+    return *x->answer;
+  }
+
+  void take_step(chance& random) {
+    auto& n = nodes_[random.below(count())];
+    if (random.one_in(8)) carry();
+    if (random.one_in(60)) pass_time(milliseconds(5));
+    if (random.one_in(6) || !run_somebody(n, random)) n.commit();
+  }
+  void advance(milliseconds time) {
+    constexpr milliseconds step{100};
+    for (run_until_idle(); time.count() > 0; time -= step) {
+      pass_time(step);
+      run_until_idle();
+    }
+  }
+
+  void switch_context(const std::string& name, bool running) {
+    for (auto& n : nodes_) n.node().switch_context(name, running, [](const auto&) {});
+  }
+  void let_throw(const std::string& context) {
+    for (auto& n : nodes_) REQUIRE(n.node().add_fault({{"target", context}, {"kind", "throw"}}));
+  }
+
+  /// In an order that does not depend on their shards. For each, what it was and whether that worked.
+  std::vector<std::string> replay_dead_letters() {
+    std::multimap<std::string, std::pair<actors::node*, std::uint64_t>> all;
+    for (auto& n : nodes_)
+      for (auto letter : n.node().inspect("deadletters")) {
+        const auto id = letter.at("id").get<std::uint64_t>();
+        letter.erase("id");
+        all.emplace(dump_json(letter), std::pair(&n.node(), id));
+      }
+    std::vector<std::string> outcomes;
+    for (const auto& [letter, where] : all) {
+      auto& outcome = outcomes.emplace_back(letter);
+      where.first->resolve_dead_letter(where.second, true, [&](const auto& why) { outcome += why ? " is refused" : " is replayed"; });
+      run_until_idle();
+    }
+    return outcomes;
+  }
+
+  /// Of all collections. Left out are rows that a view numbers itself, and the numbers of aggregates that are found by a key.
+  std::multiset<std::string> rows() {
+    std::multiset<std::string> all;
+    for_each_row([&](const resource_declaration& r, const stored_row& row, bool has_own_number) {
+      const auto body = ask(bytes_of({http::method::get, "/" + r.collection + "/" + std::to_string(row.id)}, 0)).body;
+      auto fields = nlohmann::json::parse(body);
+      fields.erase("_links");
+      all.insert(r.collection + "/" + (has_own_number ? "" : std::to_string(row.id)) + " " + dump_json(fields));
+    });
+    return all;
+  }
+  std::map<std::string, std::size_t> totals() {
+    std::map<std::string, std::size_t> all;
+    for_each_row([&](const resource_declaration& r, const stored_row&, bool) { ++all[r.collection]; });
+    return all;
+  }
+  std::multiset<std::string> told() const {
+    std::multiset<std::string> all;
+    std::set<std::string> ids;
+    for (const auto& l : sink->delivered)
+      if (ids.insert(l.id).second) all.insert(l.to + ": " + l.text);
+    return all;
+  }
+
+  /// As for a backup, all shards come equally far. No actor runs any more.
+  disks stop() {
+    std::uint64_t furthest = 0;
+    for (auto& n : nodes_) {
+      while (n.commit()) {}
+      furthest = std::max(furthest, n.node().next_offset());
+    }
+    for (auto& n : nodes_)
+      for (n.node().skip_to(furthest); n.commit();) {}
+    transport_.reset();
+    under_way_.clear();
+    for (auto& n : nodes_) n.stop();
+    return std::move(disks_);
+  }
+
+  const std::shared_ptr<testing::recording_sink> sink = std::make_shared<testing::recording_sink>();
+  milliseconds worked{0};
+
+ private:
+  shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
+
+  void connect(testing::virtual_node& n, shard_id shard) {
+    n.homes = &homes_;
+    n.read = [this](collection_ref from, std::uint64_t id, auto done) {
+      if (transport_) door().fetch(from, id, std::move(done));  // not while the shards stop
+    };
+    n.read_references = [this, shard](const auto& done) {
+      actors::reference_data::tables all;
+      for (shard_id other = 0; other < count(); ++other)
+        if (other != shard) actors::reference_data::add(all, actors::reference_data::read(system(), *disks_[other]->read()));
+      done(std::move(all));
+    };
+    n.send_to_shard = [this](const actors::message_batch& b) {
+      under_way_.emplace_back([this, b] {
+        nodes_[b.to].node().take_in(
+            b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { nodes_[r.from].node().take_receipt(r); }); });
+      });
+    };
+  }
+  void carry() {
+    for (const auto& arrive : std::exchange(under_way_, {})) arrive();
+  }
+  void run_until_idle() {
+    do {
+      carry();
+      for (auto& n : nodes_) n.run_until_idle();
+    } while (!under_way_.empty() || std::ranges::any_of(nodes_, has_work));
+  }
+  void pass_time(milliseconds step) {
+    worked += step;
+    for (auto& n : nodes_) n.pass_time(step);
+  }
+
+  void for_each_row(const std::function<void(const resource_declaration&, const stored_row&, bool has_own_number)>& visit) {
+    const auto of = [&](collection_ref from, const resource_declaration& r, bool has_own_number) {
+      const auto found = door().list(from, {0, 1000, {}});
+      for (const auto& row : found->rows) visit(r, row, has_own_number);
+    };
+    for (const auto& c : system().contexts)
+      if (c.resource) of({false, c.index}, *c.resource, c.key_of != nullptr);
+    for (const auto& v : system().views)
+      if (std::ranges::none_of(
+              disks_, [&](const auto& d) { return d->read()->get(storage::table::meta, storage::view_number_key(v.index)).has_value(); }))
+        of({true, v.index}, v.resource, false);
+  }
+
+  disks disks_;
+  storage::homes homes_;
+  std::vector<std::function<void()>> under_way_;  // between shards
+  std::deque<testing::virtual_node> nodes_;
+  std::optional<cluster::sharded_door> sharded_;
+  std::optional<transport> transport_;
+};
+
+// What the restores of a test had to carry over.
+struct carried {
+  std::size_t waiting = 0, dead_letters = 0, notifications = 0, keys = 0;
+};
+
+class twins {
+ public:
+  twins(story s, std::uint64_t seed, carried& out) : story_(std::move(s)), random_(seed), out_(out) {
+    settings_.seed = seed;
+    settings_.partitions = static_cast<std::uint16_t>(1 + random_.below(2));
+    settings_.faults_enabled = true;
+    settings_.poison_attempts = 1;
+    settings_.restart_intensity = 1000;
+    settings_.backoff_max = settings_.undo_retry_max = settings_.notify_retry_max = milliseconds(200);
+    for (const auto& setting : story_.declare().settings) settings_.system[setting.name] = setting.default_value;
+    story_.furnish(settings_.system, random_);
+    restored_ = start(empty_disks(1));
+    for (const auto& w : story_.opening) ask_at_rest(w);
+  }
+
+  void run_round() {
+    work_in_trouble();
+    part();
+    expect_same_rows();
+    repeat_granted_requests();
+    const auto replayed = original_->replay_dead_letters();
+    REQUIRE(restored_->replay_dead_letters() == replayed);
+    expect_same_notifications();
+    ask_both(false);
+    expect_same_rows();
+    repeat_other_requests();
+    ask_both(true);
+    REQUIRE(restored_->totals() == original_->totals());
+  }
+
+ private:
+  struct request {
+    std::string bytes;
+    exchange_ptr first;
+  };
+
+  std::unique_ptr<running_system> start(disks data) {
+    ++settings_.seed;
+    return std::make_unique<running_system>(story_, settings_, std::move(data), age_, random_.one_in(2));
+  }
+
+  static void learn(knowledge& known, const http::response& r) {
+    if (const auto at = location_of(r); !at.empty()) known.made[collection_of(at)].push_back(number_at_end(at));
+  }
+
+  void send(const wish& w) {
+    auto bytes = bytes_of(w, ++known_.asked);
+    requests_.push_back({bytes, restored_->send(bytes)});
+  }
+  void ask_at_rest(const wish& w) {
+    send(w);
+    restored_->advance({});
+    learn(known_, requests_.back().first->answer.value());
+  }
+
+  void work_in_trouble() {
+    if (!story_.opening.empty()) ask_at_rest(story_.opening[random_.below(story_.opening.size())]);
+    for (int n = 0; n < 8; ++n) ask_at_rest(story_.next(random_, known_));
+    std::vector<std::string> contexts;
+    for (const auto& c : restored_->system().contexts)
+      if (c.resource && !c.is_reference_data) contexts.push_back(c.name);
+    restored_->sink->answers = [this](const outgoing_notification& n) {
+      undelivered_.insert(n.id);
+      return delivery_report{random_.one_in(3) ? delivery_report::verdict::refused : delivery_report::verdict::try_again};
+    };
+    const auto first = requests_.size();
+    for (int n = 0; n < 12; ++n) {
+      if (n == 3 && !random_.one_in(4)) restored_->switch_context(contexts[random_.below(contexts.size())], false);
+      if (n == 6 && random_.one_in(2)) restored_->let_throw(contexts[random_.below(contexts.size())]);
+      send(story_.next(random_, known_));
+      for (auto steps = random_.below(120); steps > 0; --steps) restored_->take_step(random_);
+    }
+    for (auto r = first; r < requests_.size(); ++r)
+      if (const auto& answer = requests_[r].first->answer) learn(known_, *answer);
+  }
+
+  void part() {
+    auto data = restored_->stop();
+    age_ += restored_->worked;
+    for (const auto& d : data) {
+      REQUIRE(storage::verify(*d, restored_->system(), quiet).faults == std::vector<std::string>{});
+      out_.waiting += d->read()->count(storage::table::outbox);
+      out_.dead_letters += d->read()->count(storage::table::deadletters);
+    }
+    auto made = empty_disks(1 + random_.below(4));
+    storage::restore(storage::data_source(data), storage::data_target(made), restored_->system(), 1 + random_.below(1ULL << 60U), {},
+                     quiet);
+    original_ = start(std::move(data));
+    restored_ = start(std::move(made));
+    known_to_original_ = known_;
+  }
+
+  void expect_same_rows() {
+    for (auto* const twin : {original_.get(), restored_.get()}) twin->advance(milliseconds(300));
+    const auto expected = original_->rows(), found = restored_->rows();
+    std::vector<std::string> missing, others;
+    std::ranges::set_difference(expected, found, std::back_inserter(missing));
+    std::ranges::set_difference(found, expected, std::back_inserter(others));
+    REQUIRE(others == missing);
+  }
+
+  void expect_same_notifications() {
+    for (auto* const twin : {original_.get(), restored_.get()}) twin->advance(milliseconds(300));
+    REQUIRE(restored_->told() == original_->told());
+    out_.notifications += undelivered_.size();
+    for (const auto& l : restored_->sink->delivered) undelivered_.erase(l.id);
+    REQUIRE(undelivered_ == std::set<std::string>{});
+  }
+
+  static bool was_granted(const request& r) { return r.first->answer && r.first->answer->status < 300; }
+
+  void repeat_granted_requests() {
+    for (const auto& r : requests_) {
+      if (!was_granted(r)) continue;
+      CAPTURE(r.bytes);
+      const auto expected = original_->ask(r.bytes), found = restored_->ask(r.bytes);
+      REQUIRE(found.status == expected.status);
+      REQUIRE(found.body == expected.body);
+      ++out_.keys;
+    }
+  }
+
+  // They may be carried out only now, and get other numbers in each twin.
+  void repeat_other_requests() {
+    for (const auto& r : requests_)
+      if (!was_granted(r)) expect_same_status(r.bytes, r.bytes);
+    std::erase_if(requests_, [](const request& r) { return !was_granted(r); });
+  }
+
+  // Each twin is asked with its own numbers.
+  void ask_both(bool may_create) {
+    for (int n = 0; n < 16; ++n) {
+      known_to_original_.asked = ++known_.asked;
+      const auto seed = random_.below(1ULL << 60U);
+      chance one(seed), other(seed);
+      const auto w = story_.next(one, known_);
+      if (may_create || w.verb != http::method::post)
+        expect_same_status(bytes_of(story_.next(other, known_to_original_), known_.asked), bytes_of(w, known_.asked));
+    }
+  }
+
+  void expect_same_status(const std::string& to_original, const std::string& to_restored) {
+    const auto expected = original_->ask(to_original), found = restored_->ask(to_restored);
+    CAPTURE(to_restored, expected.body, found.body);
+    REQUIRE(found.status == expected.status);
+    learn(known_to_original_, expected);
+    learn(known_, found);
+  }
+
+  const story story_;
+  chance random_;
+  carried& out_;
+  actors::runtime_settings settings_;
+  milliseconds age_{0};
+  knowledge known_, known_to_original_;
+  std::vector<request> requests_;
+  std::set<std::string> undelivered_;  // ids of notifications that were tried
+  std::unique_ptr<running_system> original_, restored_;
+};
+
+}  // namespace
+
+TEST_CASE(
+    "restored: given a system in the middle of its work, when it is restored into any number of shards, then it behaves as its twin") {
+  const auto seeds = testing::seeds(12);
+  carried all;
+  for (const auto& s : all_stories())
+    for (auto seed = seeds.first; seed <= seeds.second; ++seed) {
+      twins both(s, seed, all);
+      for (int round = 1; round <= 3; ++round) {
+        CAPTURE(s.system, seed, round);
+        both.run_round();
+      }
+    }
+  CHECK(std::min({all.waiting, all.dead_letters, all.notifications, all.keys}) > 0);
+}
+
+}  // namespace crema::sim::restore_test

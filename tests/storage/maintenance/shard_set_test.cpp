@@ -1,0 +1,87 @@
+// A backup of several shards is checked against what it says of itself.
+#include "storage/maintenance/shard_set.hpp"
+
+#include <catch2/catch.hpp>
+
+#include "storage/directory/data_directory.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "tests/storage/small_system.hpp"
+#include "tests/storage/temporary_directory.hpp"
+
+namespace crema::shard_set_test {
+
+using namespace small;
+using Catch::Contains;
+namespace fs = std::filesystem;
+
+namespace {
+
+const progress_handler quiet = [](const std::string&, std::uint64_t) {};
+
+node_store_options small_store(bool read_only) {
+  node_store_options o;
+  o.filter_bytes = 0;
+  o.log.log.segment_bytes = 1U << 20U;
+  o.state.read_only = read_only;
+  return o;
+}
+
+// Three shards with so many cups as a node has them, in `data`, and their backup.
+struct backed_up {
+  tests::temporary_directory scratch;
+  const fs::path data = scratch.path / "data", backup = scratch.path / "backup";
+
+  explicit backed_up(std::uint64_t cups_made, std::uint64_t history = the_history) {
+    const auto one = make_memory_store();
+    hand h(*one);
+    for (std::uint64_t id = 1; id <= cups_made; ++id) h.write(hand::step(cups, id, {made("010", 1)}));
+    std::vector<std::unique_ptr<store>> three;
+    for (std::size_t s = 0; s < 3; ++s) three.push_back(open_node_store(data / name_of_shard(s), small_store(false)));
+    restore(*one, data_target(three), the_system(), history, {}, quiet);
+    for (std::size_t s = 0; s < 3; ++s) three[s]->copy_to(backup / name_of_shard(s), {});
+    write_manifest(backup, small_store(true));
+  }
+};
+
+void check_all(const fs::path& directory) {
+  const shard_set all(directory);
+  for (std::size_t s = 0; s < all.directories().size(); ++s)
+    all.check(s, *open_node_store(all.directories()[s], small_store(true))->read());
+}
+
+}  // namespace
+
+TEST_CASE("shard set: given a backup or a node's directory that lacks any one shard, then it is refused, and the shard is named") {
+  const backed_up b(6);
+  for (const auto& directory : {b.backup, b.data})
+    for (const auto* const shard : {"shard-0", "shard-1", "shard-2"}) {
+      fs::rename(directory / shard, b.scratch.path / "lost");
+      CHECK_THROWS_WITH(check_all(directory), Contains(std::string(shard) + " is missing"));
+      fs::rename(b.scratch.path / "lost", directory / shard);
+      CHECK_NOTHROW(check_all(directory));
+    }
+  CHECK_THROWS_WITH(check_all(b.backup / "shard-1"), Contains("is shard 1 of 3; give a directory that has all"));
+}
+
+TEST_CASE("shard set: given a backup with a shard of another moment or another history, then it is refused") {
+  const backed_up b(6), earlier(5), foreign(6, 4711);
+  for (const auto* const other : {&earlier, &foreign}) {
+    fs::remove_all(b.backup / "shard-1");
+    fs::rename(other->backup / "shard-1", b.backup / "shard-1");
+    CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-1 is of another backup"));
+  }
+}
+
+TEST_CASE("shard set: given a backup with a shard too many, shards that were exchanged, or no manifest, then it is refused") {
+  const backed_up b(6);
+  fs::copy(b.backup / "shard-0", b.backup / "shard-3");
+  CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-3 is not in the manifest"));
+  fs::remove_all(b.backup / "shard-1");
+  fs::rename(b.backup / "shard-3", b.backup / "shard-1");
+  CHECK_THROWS_WITH(check_all(b.backup), Contains("is shard 0 of 3, not 1 of 3"));
+  fs::remove(b.backup / manifest_file_name);
+  CHECK_THROWS_WITH(check_all(b.backup), Contains("its manifest is missing"));
+  CHECK_THROWS_WITH(write_manifest(b.backup, small_store(true)), Contains("is shard 0 of 3, not 1 of 3"));
+}
+
+}  // namespace crema::shard_set_test
