@@ -30,7 +30,7 @@ crema_library(http/identity LINKS nlohmann_json::nlohmann_json PRIVATE_LINKS sto
 crema_library(base/telemetry LINKS behaviors_core PRIVATE_LINKS prometheus-cpp::core spdlog::spdlog)
 crema_library(base/tls LINKS Boost::headers OpenSSL::SSL PRIVATE_LINKS storage)
 crema_library(cluster/links LINKS behaviors_core base_telemetry base_tls PRIVATE_LINKS storage xxhash::xxhash)
-crema_library(config LINKS behaviors_core PRIVATE_LINKS cctz::cctz phonenumber::phonenumber protobuf::protobuf icu::uc)
+crema_library(config LINKS behaviors_core PRIVATE_LINKS cctz::cctz phonenumber::phonenumber protobuf::protobuf)
 crema_library(app/outbound LINKS behaviors_core base_telemetry CURL::libcurl PRIVATE_LINKS libpq::libpq OpenSSL::SSL)
 crema_library(app/cli LINKS config behaviors_core app_outbound CLI11::CLI11)
 crema_library(actors LINKS behaviors_core storage base_telemetry caf::core PRIVATE_LINKS xxhash::xxhash)

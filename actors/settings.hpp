@@ -74,6 +74,7 @@ struct runtime_settings {
   std::size_t books_open_max = 10000;                ///< of each book: differences known by their number, the others by groups
   bool faults_enabled = false;                       ///< whether anybody may put a fault on the node's board
   std::map<std::string, context_settings> contexts;  ///< by context name; absent: defaults
+  std::string currency;                              ///< the setting shop.currency, for the rules
   system_settings system;                            ///< what the system declares for itself
   /// A moment in local time, as if that were UTC.
   std::function<timestamp(timestamp)> local_time = [](timestamp t) { return t; };

@@ -3,8 +3,6 @@
 #include <arpa/inet.h>
 #include <cctz/time_zone.h>
 #include <phonenumbers/phonenumberutil.h>
-#include <unicode/ucurr.h>
-#include <unicode/uloc.h>
 
 #include <algorithm>
 #include <cctype>
@@ -13,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "behaviors/core/currency_codes.hpp"
 #include "config/registry.hpp"
 
 namespace crema::config {
@@ -21,6 +20,23 @@ namespace {
 
 using i18n::phonenumbers::PhoneNumber;
 using i18n::phonenumbers::PhoneNumberUtil;
+
+// ISO 3166-1.
+constexpr std::string_view country_codes =
+    "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY BZ CA CC CD CF CG CH "
+    "CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI FJ FK FM FO FR GA GB GD GE GF GG GH GI GL GM GN "
+    "GP GQ GR GS GT GU GW GY HK HM HN HR HT HU ID IE IL IM IN IO IQ IR IS IT JE JM JO JP KE KG KH KI KM KN KP KR KW KY KZ LA LB LC LI "
+    "LK LR LS LT LU LV LY MA MC MD ME MF MG MH MK ML MM MN MO MP MQ MR MS MT MU MV MW MX MY MZ NA NC NE NF NG NI NL NO NP NR NU NZ OM "
+    "PA PE PF PG PH PK PL PM PN PR PS PT PW PY QA RE RO RS RU RW SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD "
+    "TF TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW";
+
+// `table`: codes of one length, with a blank between two.
+bool is_among(std::string_view table, std::string_view code) {
+  const auto length = table.find(' ');
+  for (std::size_t at = 0; at < table.size(); at += length + 1)
+    if (table.substr(at, length) == code) return true;
+  return false;
+}
 
 rejection must(std::string rule) { return rejection::invalid({}, std::move(rule)); }
 
@@ -105,16 +121,9 @@ bool is_number_up_to(std::string_view s, unsigned max) {
 
 }  // namespace
 
-bool is_country(std::string_view code) {
-  for (const auto* each = uloc_getISOCountries(); *each != nullptr; ++each)
-    if (code == *each) return true;
-  return code.empty();
-}
+bool is_country(std::string_view code) { return code.empty() || is_among(country_codes, code); }
 
-bool is_currency(std::string_view code) {
-  auto status = U_ZERO_ERROR;
-  return code.empty() || ucurr_isAvailable(std::u16string(code.begin(), code.end()).c_str(), U_DATE_MIN, U_DATE_MAX, &status) != 0;
-}
+bool is_currency(std::string_view code) { return code.empty() || is_among(currency_codes, code); }
 
 text_formats formats_of(const system_declaration& system, std::string country) {
   const auto types = system.all_types();
@@ -124,7 +133,8 @@ text_formats formats_of(const system_declaration& system, std::string country) {
             if (format == text_format::phone_number && plan) return plan->canonical(text);
             if (format == text_format::time_zone && !is_time_zone(text))
               return must("be a time zone of the IANA database, such as \"Asia/Seoul\"");
-            if (format == text_format::currency && !is_currency(text)) return must("be a currency code of ISO 4217, such as \"KRW\"");
+            if (format == text_format::currency && !is_currency(text))
+              return must("be a current currency code of ISO 4217, such as \"KRW\"");
             return std::string(text);
           }};
 }

@@ -1,4 +1,4 @@
-// What texts must look like: those that settings hold, and those of commands: phone numbers (libphonenumber), currencies (ICU) and time
+// What texts must look like: those that settings hold, and those of commands: phone numbers (libphonenumber), currencies and time
 // zones (cctz).
 //
 // A phone number of the shop's country is stored as it is dialled there, "01012345678"; any other as E.164 has it, "+4915123456789". It has

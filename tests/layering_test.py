@@ -32,7 +32,6 @@ LIBRARIES = {
     "curl/": "libcurl",
     "cctz/": "cctz",
     "phonenumbers/": "libphonenumber",
-    "unicode/": "ICU",
     "cjose/": "cjose",
     "catch2/": "Catch2",
     "sanitizer/": "the sanitizers",
@@ -67,7 +66,7 @@ RULES = {
     "base/telemetry": Rule(["behaviors/core", "base/telemetry"],
                       only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     # The structs that each part keeps its settings in are filled where the settings are listed.
-    "config": Rule(["behaviors", "config"], ["nlohmann/json", "libphonenumber", "ICU"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
+    "config": Rule(["behaviors", "config"], ["nlohmann/json", "libphonenumber"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule(["behaviors", "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
     # Ports only: which store is behind them is the composition root's business. And no system's own words.
     "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),

@@ -100,6 +100,7 @@ void entity::load() {
     auto row = storage::decode_row(*declaration().state, who_.id, *bytes);
     state_.fields = std::move(row.row);
     state_.version = row.version;
+    state_.created = row.created;
     state_.last_sequence = storage::decode_row_header(*bytes).sequence;
     state_.has_returned = true;
     return true;
@@ -216,7 +217,10 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
       record_handled(*d, is_trouble(why->kind), name_of(why->kind));
       return refuse(d, std::move(*why));
     }
-    if (d->kind == delivery_kind::undo && !d->payload) return answer_unchanged(d, {});  // there is only its hold to consume
+    if (d->kind == delivery_kind::undo && !d->payload) {  // there is only its hold to consume
+      answer_unchanged(d, {});
+      return;
+    }
   }
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
@@ -266,6 +270,9 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (declared == nullptr)
       throw std::logic_error("the declaration of '" + own.name + "' does not say that it asks for this: .asks<" + std::string(command) +
                              ">()");
+    if (request.to && receiver->key_of)
+      throw std::logic_error("'" + receiver->name + "' is found by a key, not by a number: ask for " + std::string(command) +
+                             " without .at()");
     auto a = std::make_shared<delivery>(shared_, delivery_kind::ask);
     a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
     if (receiver->key_of) a->to.id = 0;
@@ -325,7 +332,7 @@ void entity::on_seen(const seen_elsewhere& seen) {
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (!decided)
       r.refused = std::move(decided.why());
-    else if (!decided->events.empty() || !decided->asks.empty())
+    else if (!decided->events.empty() || !decided->asks.empty() || !decided->timers.empty())
       r.refused = rejection::failed("'" + context.name + "' was asked for what only reads, and wants to do more.");
     else
       r.answer = std::move(decided->answer);
@@ -477,10 +484,7 @@ std::optional<rejection> entity::no_room(const delivery& d, const std::vector<st
 }
 
 bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at) {
-  if (o.events.empty()) {
-    answer_unchanged(d, o);
-    return true;
-  }
+  if (o.events.empty()) return answer_unchanged(d, o);
   auto next = folded(o);
   append_request request{.record = make_record(*d, at)};
   auto& r = *request.record;
@@ -504,8 +508,8 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     r.messages.clear();
   }
   r.idempotency = d->idempotency;
-  storage::derive_rows(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived}, next,
-                       r.version);
+  if (state_.version == 0) state_.created = storage::creation_time_in(shared_.settings.place, r.at);
+  storage::derive_rows(request.derived, as_it_is(), next, r.version);
 
   state_.fields = std::move(next);
   state_.version = r.version;
@@ -516,15 +520,23 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
   state_.archived = declaration().archived && declaration().archived(state_.fields.data());
   state_.last_sequence = written->sequence;
   for (const auto& t : held) t->confirm();
-  if (d->kind == delivery_kind::ask) {
-    shared_.holds.enter(written->subject, written->hold_ref(), d->from);
-    depend_on_own_records(*d);
-    shared_.dispatcher.reply(*d, o.answer ? o.answer : written->events.front(), std::make_shared<hold_ticket>(shared_, written));
-  } else if (d->kind != delivery_kind::request) {
-    shared_.dispatcher.acknowledge(*d);
-  }
-  for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
+  conclude(*d, written, o.answer ? o.answer : written->events.front());
   return true;
+}
+
+// What follows an append at once. A request is answered later, by release_answer.
+void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer) {
+  if (d.kind == delivery_kind::ask) {
+    shared_.holds.enter(written->subject, written->hold_ref(), d.from);
+    depend_on_own_records(d);
+    shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_, written));
+  } else if (d.kind != delivery_kind::request) {
+    shared_.dispatcher.acknowledge(d);
+  }
+  // Notifications first: what the other messages cause may be told to the same person, and must reach the notifier later.
+  for (const bool notifications : {true, false})
+    for (const auto& m : written->messages)
+      if ((m.ref.where.partition == storage::notification_partition) == notifications) shared_.dispatcher.dispatch(m);
 }
 
 // A chain that failed but is part of the aggregate's history all the same: recorded for nobody's answer.
@@ -543,28 +555,44 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
   refuse(d, std::move(why));
 }
 
-// Success without a change: a command that came twice. A message is consumed by it, a caller's key is kept with the answer.
-void entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
-  if (!must_arrive(*d) && shared_.holds.any(self()))
-    return refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
-                                           " may still be taken back; ask again."));
-  if (d->kind == delivery_kind::ask) {
+// Success without a change: a command that came twice, or one that only sets timers. A message is consumed by it, a caller's key is kept
+// with the answer.
+bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
+  if (!must_arrive(*d) && shared_.holds.any(self())) {
+    refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
+                                    " may still be taken back; ask again."));
+    return false;
+  }
+  const bool is_asked = d->kind == delivery_kind::ask;
+  if (is_asked && o.timers.empty()) {
     depend_on_own_records(*d);
-    return shared_.dispatcher.reply(*d, o.answer);
+    shared_.dispatcher.reply(*d, o.answer);
+    return true;
   }
   append_request request;
   const bool keep_answer = d->idempotency && exists();
-  if (d->kind != delivery_kind::request || keep_answer || d->replays != 0) request.record = make_record(*d, shared_.record_time());
+  if (d->kind != delivery_kind::request || keep_answer || d->replays != 0 || !o.timers.empty()) {
+    request.record = make_record(*d, shared_.record_time());
+    auto& r = *request.record;
+    add_messages(r.messages, *d, o, r.at);
+    if (auto why = no_room(*d, r.messages)) {
+      refuse(d, std::move(*why));
+      return false;
+    }
+    // The timers wait for the asker's record. The state has not changed, so there is nothing to undo.
+    if (is_asked) r.held = storage::hold{self(), d->correlation, own_span_, {}, std::exchange(r.messages, {})};
+  }
   if (keep_answer) {
     request.record->idempotency = d->idempotency;
     request.record->previous = state_.last_sequence;
-    storage::derive_same_row(request.derived, {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived});
+    storage::derive_same_row(request.derived, as_it_is());
   }
   release_answer(request, d);
   const auto written = append(std::move(request), *d);
-  if (!written) return;
+  if (!written) return true;
   if (keep_answer) state_.last_sequence = written->sequence;
-  if (d->kind != delivery_kind::request) shared_.dispatcher.acknowledge(*d);
+  conclude(*d, written, o.answer);
+  return true;
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {
@@ -574,7 +602,8 @@ void entity::refuse(const delivery_ptr& d, rejection why) {
                    {{"receiver", declaration().name + "/" + std::to_string(who_.id)},
                     {"message", std::string(d->payload.type().name)},
                     {"reason", why.detail}});
-    return answer_unchanged(d, {});  // consumes it
+    answer_unchanged(d, {});  // consumes it
+    return;
   }
   depend_on_own_records(*d);
   shared_.dispatcher.refuse(*d, std::move(why));

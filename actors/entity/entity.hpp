@@ -17,6 +17,7 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/services.hpp"
+#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 
@@ -28,6 +29,7 @@ struct aggregate_state {
   value fields;  ///< empty: not loaded
   std::uint64_t version = 0;
   std::uint64_t last_sequence = 0;  ///< of its last record with events
+  timestamp created;                ///< as stored_row has it
   bool archived = false;
   bool has_returned = false;  ///< it had a row when it was activated
 };
@@ -140,7 +142,8 @@ class entity : public base_actor {
   bool record(const delivery_ptr& d, outcome& o, const tickets& held, timestamp at);  // false: refused, an outbox is full
   std::optional<rejection> no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const;
   void record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
-  void answer_unchanged(const delivery_ptr& d, const outcome& o);
+  bool answer_unchanged(const delivery_ptr& d, const outcome& o);  // false: refused
+  void conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer);
   void refuse(const delivery_ptr& d, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
   std::shared_ptr<const storage::journal_record> append(append_request&& request, delivery& d);
@@ -157,6 +160,9 @@ class entity : public base_actor {
   std::size_t backlog() const noexcept { return obstacle_ ? obstacle_->backlog.size() : 0; }
   std::uint64_t last_appended() const noexcept { return who_.gauge->last_appended.load(std::memory_order_relaxed); }
   bool exists() const noexcept { return state_.version > 0 && !state_.archived; }
+  storage::aggregate_before as_it_is() const {
+    return {declaration(), who_.id, who_.key, state_.fields, state_.version, state_.archived, state_.created};
+  }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 
   // Bytes count here: there is one of these for each active aggregate.

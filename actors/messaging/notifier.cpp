@@ -1,8 +1,10 @@
 #include "actors/messaging/notifier.hpp"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <deque>
+#include <list>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -50,6 +52,7 @@ class failing_receivers {
  public:
   struct letter {
     storage::outbox_ref ref;
+    std::size_t group = 0;  ///< message_groups::name
     std::uint32_t tries = 0;
     std::optional<std::int64_t> recorded_ms = {};  ///< steady; not looked up yet
   };
@@ -125,6 +128,63 @@ class failing_receivers {
   std::size_t waiting_ = 0;
 };
 
+// Keeps the order of what one person is told about one thing, which is one group. Pure.
+//
+// Only the first notification of a group is ever tried. The others wait here until it is delivered or given up, however many places
+// are free.
+class message_groups {
+ public:
+  /// A hash: two groups that share one only wait for each other.
+  using name = std::size_t;
+
+  /// A notification that does not say what it is about is about the aggregate that sent it.
+  static name name_of(const storage::stored_message& m) {
+    const auto& n = *m.payload.as<notification>();
+    const std::hash<std::string> hash;
+    const auto kind = n.about.empty() ? m.from.context : hash(n.about);
+    const auto number = n.about.empty() ? m.from.id : static_cast<std::uint64_t>(n.number);
+    constexpr std::uint64_t odd = 0x9E3779B97F4A7C15ULL;
+    return (hash(n.to) * odd + kind) * odd + number;
+  }
+
+  /// Whether it is the first of its group. If not, it waits.
+  bool enter(name of, const storage::outbox_ref& ref) {
+    const auto [at, is_first] = all_.try_emplace(of);
+    if (is_first) return true;
+    auto& s = at->second;
+    s.later.push_back(ref);
+    if (s.has_failed) ++behind_failed_;
+    return false;
+  }
+  /// A try of its first has failed.
+  void mark_failed(name of) {
+    auto& s = all_.at(of);
+    if (!std::exchange(s.has_failed, true)) behind_failed_ += s.later.size();
+  }
+  /// Its first is delivered or given up. Returns the next, which is the first now.
+  std::optional<storage::outbox_ref> advance(name of) {
+    const auto at = all_.find(of);
+    auto& s = at->second;
+    if (std::exchange(s.has_failed, false)) behind_failed_ -= s.later.size();
+    if (s.later.empty()) {
+      all_.erase(at);
+      return std::nullopt;
+    }
+    const auto next = s.later.front();
+    s.later.pop_front();
+    return next;
+  }
+  std::size_t behind_failed() const noexcept { return behind_failed_; }
+
+ private:
+  struct group {
+    bool has_failed = false;
+    std::list<storage::outbox_ref> later;  // than the first
+  };
+  boost::unordered_flat_map<name, group> all_;
+  std::size_t behind_failed_ = 0;
+};
+
 // A try may end when the notifier, and all actors with it, are gone: then nobody is told.
 class return_address {
  public:
@@ -194,7 +254,9 @@ class notifier : public base_actor {
     stash_.clear();
     waiting_.clear();
     in_flight_.clear();
+    released_.clear();
     failing_ = {};
+    groups_ = {};
     show_status();
   }
 
@@ -203,10 +265,10 @@ class notifier : public base_actor {
  private:
   struct letter {
     failing_receivers::letter what;
-    stored_message_ptr message = {};  ///< null: to be read from disk
-    bool again = false;               ///< its receiver has failed before
-    trace_context span = {};          ///< of the present try …
-    std::int64_t began_us = 0;        ///< … and since when
+    stored_message_ptr message;
+    bool again = false;         ///< its receiver has failed before
+    trace_context span = {};    ///< of the present try …
+    std::int64_t began_us = 0;  ///< … and since when
     const std::string& to() const { return message->payload.as<notification>()->to; }
   };
 
@@ -260,7 +322,7 @@ class notifier : public base_actor {
 
   void send_ready() {
     while (in_flight_.size() < shared_.settings.notify_concurrent_max)
-      if (!send_again() && !send_next()) break;
+      if (!send_again() && !send_released() && !send_next()) break;
     wake_for_retries();
     show_status();
   }
@@ -271,10 +333,24 @@ class notifier : public base_actor {
     if (!failing_.next_due_ms()) return false;
     auto due = failing_.take_due(shared_.time.steady_ms());
     if (!due) return false;
-    if (auto message = read_again(due->second.ref))
+    if (auto message = read_again(due->second.ref)) {
       post({due->second, std::move(message), true});
-    else
+    } else {
+      release_next(due->second);
       on_recovered(due->first);
+    }
+    return true;
+  }
+
+  // What has waited for its receiver or its group goes before all others: it is older.
+  bool send_released() {
+    if (released_.empty()) return false;
+    const auto next = released_.front();
+    released_.pop_front();
+    if (auto message = read_again(next.ref))
+      post_unless_resting({next, std::move(message)});
+    else
+      release_next(next);
     return true;
   }
 
@@ -286,16 +362,22 @@ class notifier : public base_actor {
       wait_for_disk();
       return false;
     }
-    if (!next.message) next.message = read_again(next.what.ref);
-    if (next.message) {
-      in_hand_.insert(next.what.ref);
-      if (failing_.rests(next.to()))
-        failing_.add(next.to(), next.what);
-      else
-        post(std::move(next));
-    }
+    next.what.group = message_groups::name_of(*next.message);
+    if (in_hand_.insert(next.what.ref).second && groups_.enter(next.what.group, next.what.ref)) post_unless_resting(std::move(next));
     waiting_.pop_front();
     return true;
+  }
+
+  void post_unless_resting(letter l) {
+    if (failing_.rests(l.to()))
+      failing_.add(l.to(), l.what);
+    else
+      post(std::move(l));
+  }
+
+  // `ended` is delivered or given up.
+  void release_next(const failing_receivers::letter& ended) {
+    if (const auto next = groups_.advance(ended.group)) released_.push_back({*next, ended.group});
   }
 
   // Nobody is told of what a crash could still undo.
@@ -355,6 +437,7 @@ class notifier : public base_actor {
     }
     delivered_counter_.add();
     delivered_.push_back(l.what.ref);
+    release_next(l.what);
     on_recovered(l.to());
     consume_delivered();
   }
@@ -363,6 +446,7 @@ class notifier : public base_actor {
     const auto to = l.to();
     if (report.is == delivery_report::verdict::refused) {
       dead_letter(l, report.reason);
+      release_next(l.what);
       return on_recovered(to);
     }
     const auto& s = shared_.settings;
@@ -373,11 +457,13 @@ class notifier : public base_actor {
     if (report.retry_after) wait = std::max(wait, *report.retry_after);
     if (const auto why = given_up(l.what)) {
       dead_letter(l, *why + "; at last: " + report.reason);
+      if (const auto next = groups_.advance(l.what.group)) failing_.add(to, {*next, l.what.group});
       return failing_.rest(to, std::nullopt, now_ms + wait.count());
     }
     // One more try before it is too old, whatever the receiver wishes.
     wait = std::min(wait, milliseconds(std::max<std::int64_t>(1, *l.what.recorded_ms + s.notify_age_max.count() - now_ms)));
     shared_.failed.add(l.what.ref, report.reason, now_ms + wait.count());
+    groups_.mark_failed(l.what.group);
     failing_.rest(to, l.what, now_ms + wait.count());
   }
 
@@ -395,13 +481,9 @@ class notifier : public base_actor {
     return std::nullopt;
   }
 
-  // What waited for it goes before all others: it is older.
   void on_recovered(const std::string& receiver) {
-    auto waited = failing_.recovered(receiver);
-    for (auto at = waited.rbegin(); at != waited.rend(); ++at) {
-      in_hand_.erase(at->ref);  // may be let go of and read again, as all that waits
-      waiting_.push_front({*at});
-    }
+    const auto waited = failing_.recovered(receiver);
+    released_.insert(released_.end(), waited.begin(), waited.end());
   }
 
   void dead_letter(const letter& l, const std::string& reason) {
@@ -436,7 +518,7 @@ class notifier : public base_actor {
   void show_status() {
     auto& shown = shared_.contexts[context_.index];
     shown.failing_receivers.store(failing_.count(), std::memory_order_relaxed);
-    shown.waiting_for_receivers.store(failing_.waiting(), std::memory_order_relaxed);
+    shown.waiting_for_receivers.store(failing_.waiting() + groups_.behind_failed(), std::memory_order_relaxed);
   }
 
   services& shared_;
@@ -447,11 +529,13 @@ class notifier : public base_actor {
   inbox inbox_;
   std::deque<stored_message_ptr> stash_;  // until the reading from disk is done
   std::deque<letter> waiting_;
+  std::deque<failing_receivers::letter> released_;  // each is the first of its group
   failing_receivers failing_;
+  message_groups groups_;
   std::unordered_map<std::uint64_t, letter> in_flight_;
   std::size_t again_in_flight_ = 0;
   std::vector<storage::outbox_ref> delivered_;              // not yet consumed in the journal
-  boost::unordered_flat_set<storage::outbox_ref> in_hand_;  // in flight, waiting for a receiver to recover, or not consumed on disk yet
+  boost::unordered_flat_set<storage::outbox_ref> in_hand_;  // taken from waiting_, and not consumed on disk yet
   std::uint64_t numbers_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;
   bool waits_for_disk_ = false, consuming_ = false;

@@ -1,6 +1,8 @@
 // Delivers the notifications of one context at least once, each under one id for ever, so many at a time. A dead receiver delays its
 // own notifications: nobody else's, and never an order.
 //
+// What one person is told about one thing comes in order: the next is tried only once the one before it is delivered or given up.
+//
 // A failed try is followed by others, with a back-off by receiver; what waits for its next try holds no place, and such tries take half of
 // the places at the most. What was tried too often, is too old, or was refused for good goes to the dead letters.
 #pragma once

@@ -7,6 +7,20 @@
 
 namespace crema::actors {
 
+namespace {
+
+bool has_rows(const storage::snapshot& now, const context_declaration& c) {
+  return storage::read_number(now, storage::table::meta, storage::row_count_key({false, c.index})).value_or(0) > 0;
+}
+
+const context_declaration& context_with(const system_declaration& system, const record_type& state) {
+  const auto found = std::ranges::find(system.contexts, &state, &context_declaration::state);
+  if (found == system.contexts.end()) throw std::logic_error("a rule looks up '" + std::string(state.name) + "', the state of no context");
+  return *found;
+}
+
+}  // namespace
+
 void reference_data::renew(std::function<void(std::optional<rejection>)> then) {
   const auto asked_ms = time_.steady_ms();
   renewed_ms_ = asked_ms;
@@ -34,13 +48,16 @@ bool reference_data::has_lease() {
 }
 
 reference_data::tables reference_data::read(const system_declaration& system, const storage::snapshot& now) {
-  const page_request everything{.limit = std::numeric_limits<std::uint32_t>::max(), .sort = {}};
+  const page_request everything{.limit = std::numeric_limits<std::uint32_t>::max(), .sort = {{{}, false}}};
   tables all;
   for (const auto& c : system.contexts) {
-    if (!c.is_reference_data) continue;
-    auto& rows = all[c.state];
-    auto found = storage::list_rows(now, *c.resource, {false, c.index}, everything, 0);
-    for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
+    if (c.is_reference_data) {
+      auto& rows = all[c.state];
+      auto found = storage::list_rows(now, *c.resource, {false, c.index}, everything, 0);
+      for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
+    } else if (c.resource && has_rows(now, c)) {
+      all[c.state].push_back({0, value::defaults_of(*c.state)});
+    }
   }
   return all;
 }
@@ -64,15 +81,28 @@ std::shared_ptr<const reference_data::tables> reference_data::cached() {
   return cached_;
 }
 
-std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
+const reference_data::tables& reference_data::reading::read() {
   if (!read_) {
     leased_ = all_.read_others_ && all_.has_lease();
     read_ = all_.cached();
   }
-  const auto found = read_->find(&state);
-  if (found == read_->end())
+  return *read_;
+}
+
+std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
+  if (!context_with(all_.system_, state).is_reference_data)
     throw std::logic_error("a rule reads all of '" + std::string(state.name) + "'; say so in its declaration: .is_reference_data()");
-  return found->second;
+  return read().at(&state);
+}
+
+// A new aggregate neither drops the cache nor waits for leases. So this shard's count is read now, and the others are asked anew.
+bool reference_data::reading::has_any(const record_type& state) {
+  needs_all_shards_ = true;
+  (void)read();
+  if (has_rows(*all_.own_.read(), context_with(all_.system_, state))) return true;
+  const std::lock_guard lock(all_.mutex_);
+  const auto found = all_.of_others_.find(&state);
+  return found != all_.of_others_.end() && !found->second.empty();
 }
 
 }  // namespace crema::actors

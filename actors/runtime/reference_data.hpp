@@ -31,7 +31,7 @@ class reference_data : public std::enable_shared_from_this<reference_data> {
                  reader read_others)
       : system_(system), settings_(settings), time_(time), own_(own), read_others_(std::move(read_others)) {}
 
-  /// What one shard has.
+  /// What one shard has. Of each other context that has an aggregate, one row with default values stands for all of them.
   static tables read(const system_declaration& system, const storage::snapshot& now);
   static void add(tables& to, const tables& more);
 
@@ -45,14 +45,18 @@ class reference_data : public std::enable_shared_from_this<reference_data> {
    public:
     explicit reading(reference_data& all) : all_(all) {}
     std::span<const reference_row> rows_of(const record_type& state) override;
+    bool has_any(const record_type& state) override;
     timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
     /// The decision has to be made again after renew(). A refusal always is: its caller may have read a change that is not answered yet.
-    bool may_be_stale(bool refused) const noexcept { return read_ && all_.read_others_ && (refused || !leased_); }
+    bool may_be_stale(bool refused) const noexcept { return read_ && all_.read_others_ && (refused || !leased_ || needs_all_shards_); }
 
    private:
+    const tables& read();
+
     reference_data& all_;
     std::shared_ptr<const tables> read_;
     bool leased_ = false;
+    bool needs_all_shards_ = false;  // it has asked for what no lease covers
   };
 
  private:

@@ -221,7 +221,7 @@ struct services {
   /// What a rule is told beside its state and its command.
   given circumstances(std::uint64_t id, bool exists, std::span<const value> replies, lookups& look_up) {
     const auto now = record_time();
-    return {now, settings.local_time(now), id, exists, &settings.system, replies, &look_up};
+    return {now, settings.local_time(now), id, exists, &settings.system, replies, &look_up, settings.currency};
   }
   timestamp last_record_time() const noexcept { return {last_record_ms_.load(std::memory_order_relaxed)}; }
   /// Whether the answer to an idempotency key is over that was recorded then: by the wall clock, and in time that nodes have worked, too.

@@ -3,9 +3,21 @@
 #include <algorithm>
 #include <chrono>
 
+#include "behaviors/cafeteria/order.hpp"
 #include "behaviors/core/json.hpp"
 
 namespace crema::cafeteria {
+
+// Amounts do not carry their currency: another one would give all that were recorded another value.
+result<outcome> decide(const shop& s, const set_up_shop& c, const given& g) {
+  if (s.currency && !c.currency)
+    return rejection::invalid("currency", "Field 'currency' is required once the shop has one; send \"" + *s.currency + "\" again.");
+  const auto present = s.currency.value_or(std::string(g.currency));
+  if (!present.empty() && c.currency.value_or(present) != present && g.any<order>())
+    return rejection{rejection_kind::conflict,
+                     "The shop has sold in " + present + ", so its currency cannot be changed; send \"" + present + "\".", "currency"};
+  return record_event<shop_set_up>(c);
+}
 
 timestamp time_in_shop(const given& g) {
   for (const auto& r : g.all<shop>())

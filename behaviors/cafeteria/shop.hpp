@@ -20,7 +20,7 @@ struct shop_facts {
             field<&shop_facts::currency>("currency")
                 .length(3, 3)
                 .is_a(text_format::currency)
-                .means("Of all prices and amounts (ISO 4217). A change converts none of them.")
+                .means("Of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
                 .such_as("\"KRW\""),
             field<&shop_facts::asks_for_email>("asksForEmail").means("Whether the shop's page has a field for an e-mail address.")};
   }
@@ -31,7 +31,7 @@ struct shop : state<"shop", shop_facts> {};
 /// Also where it was set up before.
 struct set_up_shop : command<"set_up_shop", shop_facts> {};
 
-inline result<outcome> decide(const shop&, const set_up_shop& c, const given&) { return record_event<shop_set_up>(c); }
+result<outcome> decide(const shop&, const set_up_shop&, const given&);  // → shop_set_up
 
 /// The clock on the shop's wall.
 timestamp time_in_shop(const given&);

@@ -47,6 +47,7 @@ class lookups {
  public:
   virtual ~lookups() = default;
   virtual std::span<const reference_row> rows_of(const record_type& state) = 0;
+  virtual bool has_any(const record_type& state) = 0;
   virtual timestamp local_time(timestamp t, const std::string& zone) = 0;
 };
 
@@ -59,11 +60,18 @@ struct given {
   const system_settings* settings = nullptr;
   std::span<const value> replies;  ///< what the partners asked so far answered, in the order of the asks
   lookups* look_up = nullptr;
+  std::string_view currency{};  ///< of amounts, unless the data name one: the setting shop.currency. Empty: there is none
 
   /// Reference data: all aggregates with this state, by number. They have every change that was answered before this command came.
   template <record State>
   std::span<const reference_row> all() const {
     return look_up->rows_of(type_of<State>());
+  }
+  /// Whether there is an aggregate with this state, of any context. Those that were answered before this command came are seen. With
+  /// several shards it asks all of them, so it is for rare commands.
+  template <record State>
+  bool any() const {
+    return look_up->has_any(type_of<State>());
   }
   /// As `local`, in a time zone that the data name.
   timestamp local_in(const std::string& zone) const { return look_up->local_time(now, zone); }
@@ -107,7 +115,8 @@ value value_of(From&&... from) {
 }
 }  // namespace detail
 
-/// What a decision came to. Either it asks (then nothing is recorded yet), or it records and replies.
+/// What a decision came to. Either it asks (then nothing is recorded yet), or it records, sets timers and replies. Rules begin one with
+/// record_event(), nothing() or ask(); a combination that the runtime could not carry out does not compile.
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
@@ -120,30 +129,47 @@ struct outcome {
     events.push_back(detail::value_of<Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
-  template <class Command = void, class... From>
-  outcome undone_by(From&&... from) && {
-    asks.back().undo = detail::value_of<Command>(std::forward<From>(from)...);
-    return std::move(*this);
-  }
-  outcome at(std::integral auto id) && {
-    asks.back().to = static_cast<std::uint64_t>(id);
-    return std::move(*this);
-  }
-  template <class Event = void, class... From>
-  outcome recording_if_refused(From&&... from) && {
-    if_refused.push_back(detail::value_of<Event>(std::forward<From>(from)...));
-    return std::move(*this);
-  }
+  /// Also without an event: the aggregate then stays as it is, and the timer is set.
   template <record Command>
   outcome then_after(std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c))});
     return std::move(*this);
   }
+  /// Comes last, so that there is one answer.
   template <class Reply = void, class... From>
-  outcome answering(From&&... from) && {
+  result<outcome> answering(From&&... from) && {
     answer = detail::value_of<Reply>(std::forward<From>(from)...);
     return std::move(*this);
   }
+};
+
+/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one undo and
+/// one receiver; the parameters say which of them it has already.
+template <bool HasUndo = false, bool HasReceiver = false>
+class asking {
+ public:
+  explicit asking(outcome so_far) : so_far_(std::move(so_far)) {}
+
+  template <class Command = void, class... From>
+  requires(!HasUndo) asking<true, HasReceiver> undone_by(From&&... from) && {
+    so_far_.asks.back().undo = detail::value_of<Command>(std::forward<From>(from)...);
+    return asking<true, HasReceiver>(std::move(so_far_));
+  }
+  /// Not for a partner that is found by a key.
+  template <std::integral Number>
+  requires(!HasReceiver) asking<HasUndo, true> at(Number id) && {
+    so_far_.asks.back().to = static_cast<std::uint64_t>(id);
+    return asking<HasUndo, true>(std::move(so_far_));
+  }
+  template <class Event = void, class... From>
+  asking recording_if_refused(From&&... from) && {
+    so_far_.if_refused.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+    return std::move(*this);
+  }
+  operator result<outcome>() && { return std::move(so_far_); }  // NOLINT(google-explicit-constructor): reads as a return value
+
+ private:
+  outcome so_far_;
 };
 
 /// Records one event (or more, by .also).
@@ -152,7 +178,7 @@ outcome record_event(From&&... from) {
   return outcome{}.also<Event>(std::forward<From>(from)...);
 }
 
-/// Nothing changes, and that is a success (a command that came twice).
+/// Nothing changes, and that is a success (a command that came twice). Steps that partners took for this decision are undone.
 inline outcome nothing() { return {}; }
 
 /// Records that the aggregate has come to `next`, unless it is there already or does not exist: for messages and undos, which may come
@@ -165,10 +191,10 @@ outcome record_once(const State& s, const given& g, status<Enum> next, const Fie
 
 /// Asks the context that handles Command.
 template <class Command = void, class... From>
-outcome ask(From&&... from) {
+asking<> ask(From&&... from) {
   outcome o;
   o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}, {}});
-  return o;
+  return asking<>(std::move(o));
 }
 
 /// Each field that the event has goes into the state; the others stay. Where an event means more than that, or has no field of the state,

@@ -56,8 +56,8 @@ struct rejection {
   static rejection failed(std::string detail) { return {rejection_kind::failed, std::move(detail), {}, 0}; }
   static rejection internal(std::string detail) { return {rejection_kind::internal, std::move(detail), {}, 0}; }
   /// "The node lost its leadership; whether this was carried out is not known."
-  static rejection outcome_unknown(std::string cause) {
-    return {rejection_kind::outcome_unknown, std::move(cause) + "; whether this was carried out is not known.", {}, 1000};
+  static rejection outcome_unknown(std::string_view cause) {
+    return {rejection_kind::outcome_unknown, std::string(cause).append("; whether this was carried out is not known."), {}, 1000};
   }
 };
 

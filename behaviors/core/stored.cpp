@@ -10,7 +10,9 @@
 namespace crema {
 
 bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order) {
+  const auto is_older = [](const stored_row& x, const stored_row& y) { return std::pair(x.created, x.id) < std::pair(y.created, y.id); };
   for (const auto& by : order) {
+    if (by.by_creation) return by.descending ? is_older(b, a) : is_older(a, b);
     const auto key = [&](const stored_row& r) {
       const auto s = by.field ? r.row.type().fields[*by.field].get(r.row.data()) : scalar(static_cast<std::int64_t>(r.id));
       return std::pair(!std::holds_alternative<std::monostate>(s), ordered_key(s));  // null is less than any value
@@ -18,7 +20,7 @@ bool comes_before(const stored_row& a, const stored_row& b, const std::vector<so
     const auto x = key(a), y = key(b);
     if (x != y) return by.descending ? y < x : x < y;
   }
-  return a.id < b.id;
+  return is_older(a, b);
 }
 
 void cut_page(std::vector<stored_row>& rows, const page_request& request) {

@@ -21,6 +21,7 @@ struct stored_row {
   std::uint64_t id = 0;
   std::uint64_t version = 0;
   value row;
+  timestamp created{};  ///< when it was made. 0 where there is one shard: there, numbers are in the order of time
 };
 
 /// A caller's promise that two requests with this key are one. Both are hashes: no caller's text is kept.
@@ -30,16 +31,17 @@ struct idempotency_key {
 };
 
 struct sort_key {
-  std::optional<std::size_t> field;  ///< position in the field list; absent: the row's number
+  std::optional<std::size_t> field;  ///< position in the field list; absent: the row's number, or its age
   bool descending = false;
+  bool by_creation = false;  ///< by `created`, then by number
   friend bool operator==(const sort_key&, const sort_key&) = default;
 };
 
 struct page_request {
   std::uint64_t offset = 0;
   std::uint32_t limit = 20;
-  std::vector<sort_key> sort;  ///< the first counts most; what is equal by all is sorted by number. Empty: as stored, oldest first
-  std::uint64_t after = 0;     ///< only rows with greater numbers, in the order of their numbers: how all are read, page after page
+  std::vector<sort_key> sort;  ///< the first counts most; of rows that are equal by all, the oldest is first
+  std::uint64_t after = 0;     ///< only rows with greater numbers; sorted by number, that is how all are read, page after page
   std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();  ///< of `find`: matches counted at the most
 };
 
@@ -49,7 +51,7 @@ struct page {
   bool complete = true;  ///< false: there are more matches than scan_limit, and this is no answer
 };
 
-/// In the order of a page: by its keys, and then by number.
+/// In the order of a page: by its keys, and then the oldest first.
 bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order);
 /// Sorts the rows as the request wants them, and keeps those of its page.
 void cut_page(std::vector<stored_row>& rows, const page_request& request);

@@ -1,11 +1,12 @@
-// What guest and host are told of a booking. Each notification is one aggregate, found by what it is about, so that none comes twice.
+// What guest and host are told of a booking. One aggregate has all that one person is told of one booking, so that nothing comes twice
+// and everything comes in order. A view lists the single notifications.
 //
-// Pure; called by the notification's entity, one message at a time.
+// Pure; called by the alarm's entity, one message at a time.
 #pragma once
 
 #include <string>
 
-#include "behaviors/core/decider.hpp"
+#include "behaviors/core/declaration.hpp"
 #include "behaviors/hotel/fields.hpp"
 
 namespace crema::hotel {
@@ -20,10 +21,13 @@ struct message_text {
   static field_list fields() { return {field<&message_text::text>("text").length(0, 1000)}; }
 };
 
-/// Of the booking or payment that it tells about.
-struct told_status {
-  std::string told_status{};
-  static field_list fields() { return {field<&told_status::told_status>("toldStatus").hide()}; }
+/// What can be told of a booking, in the order in which it happens. A step never happens without those before it.
+enum class booking_step : std::uint8_t { booked, paid, canceled, refunded };
+constexpr auto texts(booking_step) { return one_of("Booked", "PayApproved", "BookCanceled", "PayCanceled"); }
+
+struct told_step {
+  booking_step told_step{};
+  static field_list fields() { return {field<&told_step::told_step>("toldStep").hide()}; }
 };
 
 struct create_time {
@@ -35,21 +39,27 @@ struct create_time {
 
 using alarm_facts = facts<book_id, message_to, message_text, create_time>;
 
-struct notified : event<"Notified", alarm_facts, hidden<booking>, told_status> {};
+struct notified : event<"Notified", alarm_facts, hidden<booking>, told_step> {};
 
-// ---- state
+// ---- state: what was told last
 
-struct alarm : state<"alarm", alarm_facts> {};
+struct alarm : state<"alarm", alarm_facts, told_step> {};
 
 // ---- commands
 
-struct send_alarm : command<"send_alarm", booking, book_id, message_to, message_text, told_status> {};
+struct send_alarm : command<"send_alarm", booking, book_id, message_to, told_step> {};
 
-/// One notification a booking, text and receiver.
+/// One alarm for each booking and receiver.
 std::string alarm_key(const send_alarm&);
 
 // ---- rules
 
-result<outcome> decide(const alarm&, const send_alarm&, const given&);  // nothing → notified
+result<outcome> decide(const alarm&, const send_alarm&, const given&);  // → notified, for each step up to this one that was not told yet
+
+// ---- view
+
+struct sent_notification : row<"sentNotification", alarm_facts> {};
+
+inline void apply(rows<sent_notification>& all, const notified& e, const event_meta&) { all.append(compose<sent_notification>(e)); }
 
 }  // namespace crema::hotel

@@ -1,10 +1,37 @@
 #include "behaviors/hotel/book.hpp"
 
+#include <chrono>
+
+#include "behaviors/core/json.hpp"
 #include "behaviors/hotel/calendar.hpp"
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
 
 namespace crema::hotel {
+
+namespace {
+
+std::chrono::sys_days as_days(calendar_date d) {
+  return std::chrono::year(d.yyyymmdd / 10000) / (d.yyyymmdd / 100 % 100) / (d.yyyymmdd % 100);
+}
+
+// A room's price is that of one night.
+result<price> price_of(const place_booking& c, const room_registered& room) {
+  if (c.is_trusted()) return price{c.price};
+  const std::int64_t nights = (as_days(c.end_date) - as_days(c.start_date)).count();
+  if (room.price > price_max / nights)
+    return rejection::invalid(
+        "endDate", "Field 'endDate' must be at most " + std::to_string(price_max / room.price) + " days after 'startDate' at this price.");
+  return price{room.price * nights};
+}
+
+std::optional<rejection> check_guests_words(const place_booking& c, const given& g) {
+  if (c.book_id) return rejection::invalid("bookId", "Field 'bookId' is the hotel's to give; leave it out.");
+  if (c.start_date < day_of(g.local)) return rejection::invalid("startDate", "Field 'startDate' must be today or later.");
+  return std::nullopt;
+}
+
+}  // namespace
 
 result<outcome> decide(const book&, const place_booking& c, const given& g) {
   if (g.exists) return rejection::already("booking", "placed");
@@ -13,20 +40,28 @@ result<outcome> decide(const book&, const place_booking& c, const given& g) {
   const book_id called{c.book_id.value_or(g.number())};
 
   const auto* room = g.reply<room_registered>();
-  if (!room) return ask<check_room>().at(c.room_id);
-  const host_id host{c.host_id ? c.host_id : room->host_id};
+  if (!room) {
+    if (auto why = c.is_trusted() ? std::nullopt : check_guests_words(c, g)) return std::move(*why);
+    return ask<check_room>(must_be_registered{!c.is_trusted()}).at(c.room_id);
+  }
+  const host_id host{room->host_id || !c.is_trusted() ? room->host_id : c.host_id};
+  const auto due = price_of(c, *room);
+  if (!due) return due.why();
 
   const in_calendar reserved{g.reply<stay_reserved>() != nullptr};
   if (!g.reply<payment_approved>()) {
     if (!reserved.in_calendar && g.setting<bool>("rejectOverlaps") && !is_over(c.end_date, g))
       return ask<reserve_stay>(c, number).undone_by<release_stay>(c, number);
-    return ask<approve_payment>(c, called, host).undone_by<void_payment>();
+    return ask<approve_payment>(c, called, host, *due).undone_by<void_payment>();
   }
-  return record_event<booked>(c, called, host, status{book_status::booked}, reserved);
+  return record_event<booked>(c, called, host, *due, status{book_status::booked}, reserved);
 }
 
-result<outcome> decide(const book& s, const cancel_booking&, const given& g) {
+result<outcome> decide(const book& s, const cancel_booking& c, const given& g) {
   if (!g.exists) return rejection::no_such("booking");
+  const bool has_begun = s.status == book_status::booked && s.start_date <= day_of(g.local);
+  if (has_begun && !c.is_trusted() && !c.acts_as("host"))
+    return rejection::conflict("This stay has begun, so only its host can cancel it; ask the host.");
   return record_once<book_canceled>(s, g, status{book_status::canceled});
 }
 

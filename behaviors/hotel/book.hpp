@@ -4,6 +4,7 @@
 #pragma once
 
 #include "behaviors/core/decider.hpp"
+#include "behaviors/core/sender.hpp"
 #include "behaviors/hotel/fields.hpp"
 
 namespace crema::hotel {
@@ -30,8 +31,8 @@ struct book : state<"book", book_facts> {};
 
 // ---- commands
 
-struct place_booking : command<"place_booking", book_id_if_any, room_id, price, host_id, guest_id, start_date, end_date> {};
-struct cancel_booking : command<"cancel_booking"> {};
+struct place_booking : command<"place_booking", book_id_if_any, room_id, price, host_id, guest_id, start_date, end_date, sender> {};
+struct cancel_booking : command<"cancel_booking", sender> {};
 
 // ---- rules
 

@@ -17,22 +17,22 @@ namespace {
 
 // "guest 10", or "guest" where nobody said which. The booking's number is that of its payment, too.
 template <class Who>
-auto tell(std::string role, Who who, std::string text) {
+auto tell(std::string role, Who who, booking_step step) {
   return [=](const auto& e, const event_meta& m) {
     const auto& id = e.*who;
-    return compose<send_alarm>(e, booking{m.number()}, message_to{id ? role + " " + std::to_string(*id) : role}, message_text{text},
-                               told_status{std::string(literal_of(e.status))});
+    return compose<send_alarm>(e, booking{m.number()}, message_to{id ? role + " " + std::to_string(*id) : role}, told_step{step});
   };
 }
 
-auto tell_guest(std::string text) { return tell("guest", &guest_id::guest_id, std::move(text)); }
-auto tell_host(std::string text) { return tell("host", &host_id::host_id, std::move(text)); }
+auto tell_guest(booking_step step) { return tell("guest", &guest_id::guest_id, step); }
+auto tell_host(booking_step step) { return tell("host", &host_id::host_id, step); }
 
 }  // namespace
 
 system_declaration hotel() {
   system_builder s("hotel");
-  s.setting({"requireRoom", false, "Whether only a registered room can be booked. A removed one never can."});
+  s.setting({"requireRoom", false,
+             "Whether only a registered room can be booked. A removed one never can, and a guest's token needs a registered one."});
   s.setting({"rejectOverlaps", true,
              "Whether a stay that overlaps another one in the same room is refused, unless it is over. Stays booked while this is off are "
              "not looked at."});
@@ -59,7 +59,7 @@ system_declaration hotel() {
       .on_remove<cancel_booking>()
       .finder("findByRoomId", &book::room_id)
       .lets_own("guest", &book::guest_id, {"read", "create", "remove"})
-      .lets_own("host", &book::host_id, {"read"});
+      .lets_own("host", &book::host_id, {"read", "remove"});
 
   s.context<payment>("pay", "payment", "payments")
       .handles<approve_payment, void_payment, cancel_payment>()
@@ -70,12 +70,11 @@ system_declaration hotel() {
 
   s.context("mypage");
 
-  s.context<alarm>("alarm", "notification", "notifications")
+  s.context<alarm>("alarm", "alarm", "alarms")
       .handles<send_alarm>()
       .records<notified>()
       .keyed_by<send_alarm>([](const auto& c) { return alarm_key(c); })
-      .placed_by<send_alarm>(&message_to::to)
-      .finder("findByBookId", &alarm::book_id);
+      .placed_by<send_alarm>(&message_to::to);
 
   s.context<calendar>("calendar", "calendar", "calendars")
       .handles<reserve_stay, release_stay>()
@@ -90,10 +89,10 @@ system_declaration hotel() {
   s.whenever<book_canceled>().tell<cancel_payment>();
   s.whenever<book_canceled>().when(&book_canceled::in_calendar).tell<release_stay>(number_as<booking>);
 
-  s.whenever<booked>().tell<send_alarm>(tell_guest("Your booking is made")).tell<send_alarm>(tell_host("Your room is booked"));
-  s.whenever<payment_approved>().tell<send_alarm>(tell_guest("Your payment is approved")).tell<send_alarm>(tell_host("Your room is paid"));
-  s.whenever<book_canceled>().tell<send_alarm>(tell_guest("Your booking is canceled"));
-  s.whenever<payment_canceled>().unless(&payment_canceled::voided).tell<send_alarm>(tell_guest("Your payment is canceled"));
+  s.whenever<booked>().tell<send_alarm>(tell_guest(booking_step::booked)).tell<send_alarm>(tell_host(booking_step::booked));
+  s.whenever<payment_approved>().tell<send_alarm>(tell_guest(booking_step::paid)).tell<send_alarm>(tell_host(booking_step::paid));
+  s.whenever<book_canceled>().tell<send_alarm>(tell_guest(booking_step::canceled));
+  s.whenever<payment_canceled>().unless(&payment_canceled::voided).tell<send_alarm>(tell_guest(booking_step::refunded));
 
   // What must agree, booking by booking.
   s.book("payments", "Each booking that stands has its payment.")
@@ -110,8 +109,9 @@ system_declaration hotel() {
       .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, takes<stay_released>);
 
   // What people are told.
-  s.whenever<notified>().notify("alarm",
-                                [](const notified& e) { return notification{e.to, e.text, "booking", e.booking, e.told_status, "en"}; });
+  s.whenever<notified>().notify("alarm", [](const notified& e) {
+    return notification{e.to, e.text, "booking", e.booking, std::string(literal_of(e.told_step)), "en"};
+  });
 
   // What people look at. Numbered like the contexts: FROZEN, append only.
   s.view<mypage>("mypage", "mypage", "mypages")
@@ -120,6 +120,8 @@ system_declaration hotel() {
       .finder("findByHostId", &mypage::host_id)
       .lets_own("guest", &mypage::guest_id, {"read"})
       .lets_own("host", &mypage::host_id, {"read"});
+
+  s.view<sent_notification>("alarm", "notification", "notifications").takes<notified>().finder("findByBookId", &sent_notification::book_id);
 
   return std::move(s).build();
 }

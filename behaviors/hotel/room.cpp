@@ -12,8 +12,8 @@ result<outcome> decide(const room& s, const remove_room&, const given& g) {
   return record_once<room_removed>(s, g, status{room_status::removed});
 }
 
-result<outcome> decide(const room& s, const check_room&, const given& g) {
-  const bool bookable = g.exists ? s.status == room_status::registered : !g.setting<bool>("requireRoom");
+result<outcome> decide(const room& s, const check_room& c, const given& g) {
+  const bool bookable = g.exists ? s.status == room_status::registered : !c.must_be_registered && !g.setting<bool>("requireRoom");
   if (!bookable) return rejection::invalid("roomId", "There is no room " + std::to_string(g.id) + " to book; see /rooms.");
   return nothing().answering<room_registered>(s);
 }

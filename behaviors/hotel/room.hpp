@@ -18,6 +18,12 @@ struct room_name {
   static field_list fields() { return {field<&room_name::name>("name").length(0, 100)}; }
 };
 
+/// Also where the setting hotel.requireRoom is off: the booking takes its price from the room.
+struct must_be_registered {
+  bool must_be_registered = false;
+  static field_list fields() { return {field<&must_be_registered::must_be_registered>("mustBeRegistered")}; }
+};
+
 // ---- events
 
 using room_facts = facts<price, host_id, room_name, status<room_status>>;
@@ -34,7 +40,7 @@ struct room : state<"room", room_facts> {};
 struct register_room : command<"register_room", price, host_id, room_name> {};
 struct remove_room : command<"remove_room"> {};
 /// Asked by a booking, which wants to know whether the room can be booked, and whose it is. Changes nothing.
-struct check_room : command<"check_room"> {};
+struct check_room : command<"check_room", must_be_registered> {};
 
 // ---- rules
 

@@ -1,6 +1,10 @@
 #include "behaviors/preorder/reservation.hpp"
 
+#include <algorithm>
+
 #include "behaviors/preorder/payment.hpp"
+#include "behaviors/preorder/phones.hpp"
+#include "behaviors/preorder/receipt.hpp"
 
 namespace crema::preorder {
 
@@ -11,22 +15,38 @@ reservation_cancelled cancelled(const reservation_facts& s, timestamp now, bool 
                                         cancel_notes{.cancelled = true, .unpaid = unpaid});
 }
 
+result<product> product_of(const reserve& c) {
+  if (c.is_trusted() || (!c.product_id && !c.product_name && !c.price)) return product(c);
+  const auto found = std::ranges::find(phones, c.product_id.value_or(0), &phone::id);
+  if (found != phones.end()) return product{found->id, std::string(found->name), found->price};
+  std::string known;
+  for (const auto& p : phones) known += (known.empty() ? "" : ", ") + std::to_string(p.id);
+  return rejection::invalid("productId", "Field 'productId' must name one of the shop's phones: " + known + ".");
+}
+
 }  // namespace
 
 result<outcome> decide(const reservation&, const reserve& c, const given& g) {
   if (g.exists) return rejection::already("reservation", "made");
   if (c.status == reservation_cancelled_status)
     return rejection::invalid("status", "Field 'status' must not be 'reservation_cancelled' from the start; leave it out.");
-  const auto created = compose<reservation_created>(c, reservation_status{c.status}, created_at{g.now}, modified_at{g.now}, cancel_notes{});
+  if (!c.is_trusted() && c.status != wanted_status{}.status)
+    return rejection::invalid("status", "Field 'status' is the shop's to set; leave it out.");
+  const auto reserved = product_of(c);
+  if (!reserved) return reserved.why();
+  const auto created =
+      compose<reservation_created>(c, *reserved, reservation_status{c.status}, created_at{g.now}, modified_at{g.now}, cancel_notes{});
   if (g.reply<payment_created>()) return record_event(created);
-  return ask<pay_reservation>(c, reservation_id{g.number()})
+  return ask<pay_reservation>(c, *reserved, reservation_id{g.number()})
       .undone_by<void_payment>()
       .recording_if_refused(created)
       .recording_if_refused(cancelled(created, g.now, true));
 }
 
-result<outcome> decide(const reservation& s, const cancel_reservation&, const given& g) {
+result<outcome> decide(const reservation& s, const cancel_reservation& c, const given& g) {
   if (!g.exists) return rejection::no_such("reservation");
+  if (!c.is_trusted() && std::chrono::milliseconds(g.now.ms - s.created_at.ms) >= delivery_time)
+    return rejection::conflict("The day of this phone's delivery has come, so only the shop can cancel its reservation; ask the shop.");
   return record_event(cancelled(s, g.now, false));
 }
 

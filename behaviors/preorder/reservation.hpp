@@ -4,6 +4,7 @@
 #pragma once
 
 #include "behaviors/core/decider.hpp"
+#include "behaviors/core/sender.hpp"
 #include "behaviors/preorder/fields.hpp"
 
 namespace crema::preorder {
@@ -43,8 +44,8 @@ struct wanted_status {
   static field_list fields() { return {field<&wanted_status::status>("status").length(1, 50).means("What the caller calls it.")}; }
 };
 
-struct reserve : command<"reserve", user_id, user_address, product, card_no, wanted_status> {};
-struct cancel_reservation : command<"cancel_reservation"> {};
+struct reserve : command<"reserve", user_id, user_address, product, card_no, wanted_status, sender> {};
+struct cancel_reservation : command<"cancel_reservation", sender> {};
 
 // ---- rules
 

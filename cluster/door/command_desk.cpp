@@ -17,9 +17,9 @@ bool lost_its_leader(const command_answer& a) noexcept {
 
 }  // namespace
 
-rejection without_leader(std::string cause, completion progress) {
-  if (progress == completion::not_done) return rejection::stopped(std::move(cause) + ". Nothing was done.");
-  return rejection::outcome_unknown(std::move(cause));
+rejection without_leader(std::string_view cause, completion progress) {
+  if (progress == completion::not_done) return rejection::stopped(std::string(cause).append(". Nothing was done."));
+  return rejection::outcome_unknown(cause);
 }
 
 command_desk::command_desk(const system_declaration& system, const actors::clock& time, std::uint64_t seed, sender send)

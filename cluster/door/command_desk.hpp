@@ -36,7 +36,7 @@ struct leadership {
 };
 
 /// The answer to a command that no leader has answered. `progress`: of its attempts.
-rejection without_leader(std::string cause, completion progress);
+rejection without_leader(std::string_view cause, completion progress);
 /// Before this node has tried it. A request with an idempotency key may repeat one that was carried out.
 inline completion progress_before(const command_request& r) noexcept { return r.idempotency ? completion::unknown : completion::not_done; }
 

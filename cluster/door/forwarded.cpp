@@ -101,12 +101,13 @@ rejection read_rejection(wire::reader& in) {
 void put_stored_row(std::string& out, const stored_row& r) {
   std::string fields;
   encode_fields(r.row.type(), r.row.data(), fields);
-  encoder{out}(r.id, r.version, r.row.type().version, fields);
+  encoder{out}(r.id, r.version, wire::zigzag(r.created.ms), r.row.type().version, fields);
 }
 
 stored_row read_stored_row(wire::reader& in, const record_type& type) {
   stored_row r;
   decoder{in}(r.id, r.version);
+  r.created.ms = wire::unzigzag(in.varint());
   const auto written_by = static_cast<std::uint16_t>(in.varint());
   r.row = decode_fields(type, written_by, in.bytes());
   return r;
@@ -115,7 +116,8 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
   encoder{out}(q.from.view, q.from.index, r.offset, r.limit, r.after, r.scan_limit, r.sort.size());
-  for (const auto& key : r.sort) wire::put_varint(out, 2 * (key.field ? *key.field + 1 : 0) + (key.descending ? 1 : 0));
+  for (const auto& key : r.sort)
+    wire::put_varint(out, 2 * (key.field ? *key.field + 2 : key.by_creation ? 1 : 0) + (key.descending ? 1 : 0));
   if (q.finder == nullptr) return;
   wire::put_varint(out, static_cast<std::uint64_t>(q.finder - resource_of(system, q.from).finders.data()));
   for (const auto& argument : q.arguments) put_scalar(out, argument);
@@ -130,8 +132,8 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   auto& r = q.request;
   decoder{in}(r.offset, r.limit, r.after, r.scan_limit);
   for (auto left = in.varint(); left > 0; --left) {
-    const auto key = read_below(in, 2 * (resource.row->fields.size() + 1));
-    r.sort.push_back({key < 2 ? std::nullopt : std::optional(key / 2 - 1), key % 2 != 0});
+    const auto key = read_below(in, 2 * (resource.row->fields.size() + 2));
+    r.sort.push_back({key < 4 ? std::nullopt : std::optional(key / 2 - 2), key % 2 != 0, key / 2 == 1});
   }
   if (in.done()) return q;
   q.finder = &resource.finders[read_below(in, resource.finders.size())];

@@ -89,7 +89,7 @@ std::string references_of(const system_declaration& system, const storage::snaps
   auto all = actors::reference_data::read(system, now);
   std::string out;
   for (const auto& c : system.contexts) {
-    if (!c.is_reference_data) continue;
+    if (!c.resource) continue;
     wire::put_varint(out, all[c.state].size());
     for (const auto& row : all[c.state]) put_stored_row(out, {row.id, 0, row.state});
   }
@@ -534,7 +534,7 @@ void shard_reader::fetch_references(std::function<void(result<actors::reference_
       actors::reference_data::tables all;
       wire::reader in(bytes);
       for (const auto& c : system.contexts)
-        for (auto left = c.is_reference_data ? in.varint() : 0; left > 0; --left) {
+        for (auto left = c.resource ? in.varint() : 0; left > 0; --left) {
           auto r = read_stored_row(in, *c.resource->row);
           all[c.state].push_back({r.id, std::move(r.row)});
         }

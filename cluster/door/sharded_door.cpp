@@ -38,6 +38,18 @@ rejection still_starting(completion progress = completion::not_done) {
   return without_leader("This node has not reached the shards yet", progress);
 }
 
+// Each side keeps its own order, also where that differs from `order` by a little: concurrent requests may get their numbers and their
+// times in different orders. So a longer page always begins with a shorter one. std::merge would require sorted ranges.
+std::vector<stored_row> first_of_both(std::vector<stored_row> a, std::vector<stored_row> b, const std::vector<sort_key>& order,
+                                      std::size_t count) {
+  std::vector<stored_row> both;
+  for (auto x = a.begin(), y = b.begin(); both.size() < count && (x != a.end() || y != b.end());) {
+    auto& next = x == a.end() || (y != b.end() && comes_before(*y, *x, order)) ? y : x;
+    both.push_back(std::move(*next++));
+  }
+  return both;
+}
+
 // A node that has replicas of several shards is what it is in the one where it does most.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
 
@@ -168,11 +180,7 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
     if (!part) return part;
     all.total += part->total;
     all.complete = all.complete && part->complete;
-    const auto middle = static_cast<std::ptrdiff_t>(all.rows.size());
-    std::move(part->rows.begin(), part->rows.end(), std::back_inserter(all.rows));
-    std::inplace_merge(all.rows.begin(), all.rows.begin() + middle, all.rows.end(),
-                       [&](const stored_row& a, const stored_row& b) { return comes_before(a, b, order); });
-    if (all.rows.size() > wanted.limit) all.rows.resize(wanted.limit);
+    all.rows = first_of_both(std::move(all.rows), std::move(part->rows), order, wanted.limit);
   }
   all.rows.erase(all.rows.begin(),
                  all.rows.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(request.offset, all.rows.size())));

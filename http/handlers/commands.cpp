@@ -262,7 +262,7 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   command_request command;
   command.id = id;
   if (const auto p = take_request(s, entry, c.r, command)) return render(refused ? *refused : *p, c.r);
-  if (!refused) refused = refuse_command(s, c, entry, command);
+  if (!refused) refused = authorize_command(s, c, entry, command);
   if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
   if (refused) command.expected_version = nobodys_version;
   if (c.who && command.idempotency) keep_key_for(identity::lasting_name_of(*c.who), *command.idempotency);

@@ -47,7 +47,8 @@ bool may_read(const site& s, const call& c, const resource_entry& entry, std::ui
 std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
 /// `context`: whose events are asked for; nothing: those of all.
 std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context);
-std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command);
+/// Refuses the command, or writes into it which roles allow it, if it has a `sender`.
+std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
 
 // paths.cpp
 std::span<const fixed_path> fixed_paths() noexcept;

@@ -1,5 +1,6 @@
 #include "http/handlers/pages.hpp"
 
+#include "behaviors/core/currency_codes.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
 
@@ -72,6 +73,7 @@ pages::pages(const server_settings& settings, std::string_view system) : compres
       index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
       index_ = with_value(index_, "data-currency=\"", settings.currency);
       index_ = with_value(index_, "data-heartbeat-ms=\"", std::to_string(settings.event_heartbeat_ms));
+      index_ = with_value(index_, "data-currencies=\"", currency_codes);
     }
     const auto type = type_of(f.name);
     files_.emplace(f.name,

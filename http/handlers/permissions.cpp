@@ -3,6 +3,7 @@
 // it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
 #include <algorithm>
 
+#include "behaviors/core/sender.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
@@ -90,19 +91,22 @@ std::optional<problem> refuse_events(const site& s, const call& c, std::optional
 }
 
 // A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
-std::optional<problem> refuse_command(const site& s, const call& c, const resource_entry& entry, const command_request& command) {
-  if (!c.who) return std::nullopt;
-  const auto& row = *entry.declared->row;
-  const auto& formats = s.door.system().formats;
+std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
+  if (!c.who || c.who->has(identity::manager)) return std::nullopt;
+  const auto& type = command.command.type();
+  const auto is_own = [&](std::size_t field) {
+    const auto subject = command.id ? s.door.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;
+    return subject && in_scope({false, {field}}, *c.who, *entry.declared->row, subject.type(), subject.data(), s.door.system().formats);
+  };
+  std::string roles;
   for (const auto& v : entry.declared->verbs) {
-    if (v.command != &command.command.type() || (v.on == verb::create) != !command.id) continue;
-    const auto within = scope_of(*c.who, *entry.declared, name_of(v));
-    if (within.all) return std::nullopt;
-    if (!command.id && in_scope(within, *c.who, row, command.command.type(), command.command.data(), formats)) return std::nullopt;
-    const auto present = command.id ? s.door.get(entry.ref, *command.id) : std::nullopt;
-    if (present && in_scope(within, *c.who, row, present->row.type(), present->row.data(), formats)) return std::nullopt;
+    if (v.command != &type || (v.on == verb::create) != !command.id) continue;
+    for (const auto& g : entry.declared->grants)
+      if (c.who->has(g.role) && std::ranges::count(g.may, name_of(v)) > 0 && (!g.own || is_own(*g.own))) roles += sender::listed(g.role);
   }
-  return roles_do_not_allow();
+  if (roles.empty()) return roles_do_not_allow();
+  if (const auto* const field = type.find(sender::field_name)) command.command = command.command.with(*field, std::string_view(roles));
+  return std::nullopt;
 }
 
 }  // namespace crema::http

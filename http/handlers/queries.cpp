@@ -96,7 +96,7 @@ result<page> find_sums(const finder_call& f, const std::vector<scalar>& argument
 result<page> find_rows(const finder_call& f, const std::vector<scalar>& arguments, page_request wanted) {
   if (f.finder.sum_of) return find_sums(f, arguments, wanted);
   const bool from_newest = f.finder.plain_array && wanted.sort.empty();
-  if (from_newest) wanted.sort = {{{}, true}};
+  if (from_newest) wanted.sort = {{.field = {}, .descending = true, .by_creation = true}};
   auto found = f.s.door.find(f.entry.ref, f.finder, arguments, wanted);
   if (found && from_newest) std::reverse(found->rows.begin(), found->rows.end());
   return found;

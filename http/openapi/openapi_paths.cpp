@@ -108,12 +108,13 @@ bool offers(const resource_declaration& r, verb on) { return std::ranges::count(
 
 // `size`: the component of this parameter.
 operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
-  std::string names = "id";
+  std::string names = "id|created";
   for (const auto& f : r.row->fields)
     if (!f.hidden) names.append("|").append(f.name);
   const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
   auto sort =
-      query("sort", such_as(list_of(key), json::array({"id,desc"})), "Fields and a direction, as `id,desc`. Several count in order.");
+      query("sort", such_as(list_of(key), json::array({"created,desc"})),
+            "Fields and a direction. Several count in order. `created,desc` is the newest first; without `sort`, the oldest is first.");
   sort["style"] = "form";
   sort["explode"] = true;
   const auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor sort is said.",

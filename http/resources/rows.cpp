@@ -31,7 +31,7 @@ std::optional<bool> take_direction(std::string_view& text) {
 }
 
 rejection unknown_sort_field(std::string_view name, const record_type& row) {
-  std::vector<std::string_view> known{"id"};
+  std::vector<std::string_view> known{"id", "created"};
   for (const auto& f : row.fields)
     if (!f.hidden) known.push_back(f.name);
   return malformed("sort", "sort: there is no field '" + std::string(name) + "', and a direction is 'asc' or 'desc', as in sort=id,desc." +
@@ -47,8 +47,12 @@ std::optional<rejection> add_sort_keys(std::string_view text, const record_type&
     sort_key key{{}, descending};
     if (name != "id") {
       const auto f = std::ranges::find_if(row.fields, [&](const auto& spec) { return !spec.hidden && spec.name == name; });
-      if (f == row.fields.end()) return unknown_sort_field(name, row);
-      key.field = static_cast<std::size_t>(f - row.fields.begin());
+      if (f != row.fields.end())
+        key.field = static_cast<std::size_t>(f - row.fields.begin());
+      else if (name == "created")
+        key.by_creation = true;
+      else
+        return unknown_sort_field(name, row);
     }
     if (std::none_of(keys.begin(), keys.end(), [&](const auto& k) { return k.field == key.field; })) keys.push_back(key);
   }

@@ -240,6 +240,7 @@ class replay {
     value state;
     std::uint64_t version = 0;
     bool archived = false;
+    timestamp created{};
   };
 
   const context_declaration& context_of(const journal_record& r) const {
@@ -255,9 +256,9 @@ class replay {
     if (!fresh) return a;
     const auto now = to_.read();
     if (auto row = read_row(*now, *context.state, {false, context.index}, id))
-      a = {std::move(row->row), row->version, false};
+      a = {std::move(row->row), row->version, false, row->created};
     else if (auto archived = read_row(*now, *context.state, archive_of(context.index), id))
-      a = {std::move(archived->row), archived->version, true};
+      a = {std::move(archived->row), archived->version, true, archived->created};
     else
       a.state = value(*context.state, context.state->make());
     return a;
@@ -266,18 +267,20 @@ class replay {
   void derive(commit_item& item, const journal_record& r) {
     const auto& context = context_of(r);
     auto& a = find(context, r.subject.id);
-    const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived};
+    if (a.version == 0) a.created = creation_time_in(in_, r.at);
+    const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
     if (r.events.empty()) return derive_same_row(item, before);
     auto next = context.state->copy(a.state.data());
     fold(context, next.get(), r.events);
     const value after(*context.state, std::move(next));
     derive_rows(item, before, after, r.version);
-    a = {after, r.version, context.archived && context.archived(after.data())};
+    a = {after, r.version, context.archived && context.archived(after.data()), a.created};
   }
 
   store& to_;
   const system_declaration& system_;
   journal_writer journal_;
+  const shard_place in_ = read_shard_place(*to_.read());
   std::vector<commit_item> batch_;
   std::uint64_t end_ = 1;
   std::map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet

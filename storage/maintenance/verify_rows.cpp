@@ -37,6 +37,7 @@ class aggregates_check final : public rows_check {
     } catch (const std::exception& e) {
       if (!seen_before) in_.fault(place_of(r) + " cannot be folded: " + e.what() + ".");
     }
+    if (a->version == 0) a->created = r.at;
     a->version = r.version;
     a->last = r.sequence;
     if (r.idempotency && !seen_before) in_.guarded([&] { check_idempotency(*a, r); });
@@ -66,6 +67,7 @@ class aggregates_check final : public rows_check {
     std::uint64_t version = 0;
     std::uint64_t last = 0;       // sequence of the record that wrote its row
     std::uint64_t row_names = 0;  // the one that its row names as the last; 0: none that can be read
+    timestamp created{};          // of its first record
   };
   using name = std::pair<std::uint16_t, std::uint64_t>;  // context, number
   struct name_hash {
@@ -171,7 +173,7 @@ class aggregates_check final : public rows_check {
 
   void compare_row(const context_declaration& context, const name& who, const aggregate& a, const value& state,
                    std::string_view bytes) const {
-    if (encode_row({a.last, a.version}, state) == bytes) return;
+    if (encode_row({a.last, a.version, creation_time_in(place_, a.created)}, state) == bytes) return;
     const auto of = "The state row of " + in_.name_of(who.first, who.second);
     try {
       const auto header = decode_row_header(bytes);
@@ -180,6 +182,8 @@ class aggregates_check final : public rows_check {
       else if (header.sequence != a.last)
         in_.fault(of + " names record " + std::to_string(header.sequence) + " as its last, the journal has record " +
                   std::to_string(a.last) + ".");
+      else if (header.created.ms != 0 && header.created != a.created)
+        in_.fault(of + " has another creation time than its first record.");
       // Written before a field was added, the bytes may differ while every field is the same. Values are not told: they may be personal.
       const auto row = decode_row(*context.state, who.second, bytes).row;
       for (const auto& f : context.state->fields)
@@ -206,6 +210,7 @@ class aggregates_check final : public rows_check {
   }
 
   const verify_scope& in_;
+  const shard_place place_ = read_shard_place(in_.now);
   const std::size_t aggregates_max_;
   bool first_walk_ = true;
   share now_;

@@ -108,6 +108,21 @@ std::size_t first_value_length(std::string_view key) {
   return text_length(end - 1);
 }
 
+// Stands in a row where its type's version would, which is never 0. FROZEN.
+constexpr std::uint64_t creation_time_follows = 0;
+
+// Reads up to the fields. Returns the version of their type.
+std::uint16_t read_row_header(wire::reader& in, row_header& header) {
+  header.sequence = in.fixed64();
+  header.version = in.varint();
+  auto next = in.varint();
+  if (next == creation_time_follows) {
+    header.created.ms = wire::unzigzag(in.varint());
+    next = in.varint();
+  }
+  return static_cast<std::uint16_t>(next);
+}
+
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
 
 }  // namespace
@@ -133,6 +148,10 @@ std::uint64_t tail_number(std::string_view key) {
 void encode_row(const row_header& header, const value& row, wire::writer& out) {
   out.fixed64(header.sequence);
   out.varint(header.version);
+  if (header.created.ms != 0) {
+    out.varint(creation_time_follows);
+    out.varint(wire::zigzag(header.created.ms));
+  }
   out.varint(row.type().version);
   encode_fields(row.type(), row.data(), out);
 }
@@ -147,15 +166,16 @@ void stamp_row(char* row, std::uint64_t sequence) noexcept { write_big_endian(ro
 
 row_header decode_row_header(std::string_view bytes) {
   wire::reader in(bytes);
-  return {.sequence = in.fixed64(), .version = in.varint()};
+  row_header header;
+  read_row_header(in, header);
+  return header;
 }
 
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes) {
   wire::reader in(bytes);
-  (void)in.fixed64();  // sequence
-  const auto version = in.varint();
-  const auto type_version = static_cast<std::uint16_t>(in.varint());
-  return {id, version, decode_fields(type, type_version, in.rest())};
+  row_header header;
+  const auto type_version = read_row_header(in, header);
+  return {id, header.version, decode_fields(type, type_version, in.rest()), header.created};
 }
 
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id) {
@@ -316,10 +336,10 @@ idempotency_entry decode_idempotency(std::string_view bytes) {
   return e;
 }
 
-void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row) {
+void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created) {
   append_head(item.changes, table_of(where), !row);
   item.changes.bytes(row_key(where, id));
-  if (row) item.changes.delimited([&] { encode_row({0, version}, row, item.changes); });
+  if (row) item.changes.delimited([&] { encode_row({0, version, created}, row, item.changes); });
 }
 
 bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
@@ -350,7 +370,7 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
   const bool is_archived = context.archived && context.archived(after.data());
 
   const value none;
-  put_row(item, is_archived ? archive : here, before.id, version, after);
+  put_row(item, is_archived ? archive : here, before.id, version, after, before.created);
   if (is_archived && was_there) put_row(item, here, before.id, 0, none);
   if (!is_archived && before.archived) put_row(item, archive, before.id, 0, none);
   if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
@@ -362,7 +382,7 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
 
 void derive_same_row(commit_item& item, const aggregate_before& before) {
   const auto where = before.archived ? archive_of(before.context.index) : collection_ref{false, before.context.index};
-  put_row(item, where, before.id, before.version, before.state);
+  put_row(item, where, before.id, before.version, before.state, before.created);
 }
 
 void fold(const context_declaration& context, void* state, const std::vector<value>& events) {

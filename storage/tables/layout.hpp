@@ -39,7 +39,11 @@ inline table table_of(collection_ref c) noexcept { return c.view ? table::views 
 struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
   std::uint64_t version = 0;
+  timestamp created{};  ///< 0: not kept
 };
+/// What is kept as the creation time of a row that is made `at`. Each shard counts by itself, so only times tell which of two shards' rows
+/// is older. One shard needs none.
+constexpr timestamp creation_time_in(shard_place in, timestamp at) noexcept { return in.shards > 1 ? at : timestamp{}; }
 void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
 /// Sets the sequence in a row that was encoded before its record got one.
@@ -138,6 +142,7 @@ struct aggregate_before {
   const value& state;
   std::uint64_t version = 0;  ///< 0: it has recorded nothing yet
   bool archived = false;
+  timestamp created{};  ///< of its row, also of one that this step makes
 
   bool in_collection() const noexcept { return version > 0 && !archived; }
 };
@@ -152,7 +157,7 @@ void derive_same_row(commit_item& item, const aggregate_before& before);
 void fold(const context_declaration& context, void* state, const std::vector<value>& events);
 
 /// An empty `row` is erased.
-void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row);
+void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created = {});
 /// Whether both rows are there, and have the same values in the fields of this finder.
 bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
 /// The index entries that go and come with a row's change. Either row may be empty.

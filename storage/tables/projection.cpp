@@ -97,6 +97,8 @@ class projection::overlay final {
   void begin() {
     if (!snapshot_) snapshot_ = store_.read();
   }
+  /// Rows that are made from now on come of a record of this time.
+  void set_time(timestamp at) { creation_time_ = creation_time_in(in_, at); }
   /// Lets go of the snapshot.
   void end() { snapshot_.reset(); }
   bool empty() const { return rows_.empty(); }
@@ -119,7 +121,7 @@ class projection::overlay final {
   commit_item take() {
     auto item = std::exchange(item_, {});
     for (const auto& e : rows_) {
-      put_row(item, e.where, e.id, e.version + 1, e.row);
+      put_row(item, e.where, e.id, e.version + 1, e.row, e.created);
       const int delta = static_cast<int>(static_cast<bool>(e.row)) - static_cast<int>(e.was_there);
       if (delta != 0) item.row_delta.emplace_back(e.where, delta);
     }
@@ -138,6 +140,7 @@ class projection::overlay final {
     value row = {};
     std::uint64_t version = 0;
     bool was_there = false;
+    timestamp created{};
   };
 
   struct last_row {
@@ -159,7 +162,7 @@ class projection::overlay final {
     if (used.may_have(id))
       if (const auto bytes = snapshot_->get(table::views, row_key(e.where, id))) {
         auto stored = decode_row(*view.resource.row, id, *bytes);
-        e = {e.where, id, std::move(stored.row), stored.version, true};
+        e = {e.where, id, std::move(stored.row), stored.version, true, stored.created};
       }
     used.add(id);
     return e;
@@ -187,6 +190,7 @@ class projection::overlay final {
       if (const auto known = remembered(view, owner.finder, row); known != last_rows_.end() && known->second.id <= id)
         known->second = {id, row};
     }
+    if (!e.row) e.created = creation_time_;
     e.row = std::move(row);
   }
 
@@ -260,6 +264,7 @@ class projection::overlay final {
 
   const store& store_;
   const shard_place in_;
+  timestamp creation_time_;
   std::unique_ptr<snapshot> snapshot_;
   std::vector<entry> rows_;
   boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, std::size_t> places_;  // in rows_, by view and number
@@ -371,6 +376,7 @@ void projection::apply(const std::shared_ptr<const journal_record>& record) {
     at_ = r->sequence;
     if (skipped_.contains(at_)) continue;
     changes_->begin();
+    changes_->set_time(r->at);
     try {
       records_.show(*r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
     } catch (...) {

@@ -61,15 +61,24 @@ void append_sort_bytes(std::string& key, const scalar& s, bool descending) {
 
 std::string sort_bytes(const std::vector<sort_key>& sort, const record_type& type, const stored_row& row) {
   std::string key;
-  for (const auto& by : sort)
-    append_sort_bytes(key, by.field ? type.fields[*by.field].get(row.row.data()) : scalar(static_cast<std::int64_t>(row.id)),
-                      by.descending);
+  const auto append_creation = [&](bool descending) {
+    append_sort_bytes(key, row.created.ms, descending);
+    append_sort_bytes(key, static_cast<std::int64_t>(row.id), descending);
+  };
+  for (const auto& by : sort) {
+    if (by.by_creation)
+      append_creation(by.descending);
+    else
+      append_sort_bytes(key, by.field ? type.fields[*by.field].get(row.row.data()) : scalar(static_cast<std::int64_t>(row.id)),
+                        by.descending);
+  }
+  if (row.created.ms != 0) append_creation(false);
   return key;
 }
 
 rejection too_many_to_sort(const std::string& what, std::uint64_t sort_rows_max) {
   return rejection::invalid("sort", what + ", more than can be sorted (runtime.sortRowsMax " + std::to_string(sort_rows_max) +
-                                        "); leave sort out, or sort by id");
+                                        "); leave sort out, or sort by id or created");
 }
 
 // While nodes are updated one after the other, the one that leads may not know a finder that this one has: then nothing is in its index,
@@ -105,6 +114,17 @@ std::optional<page> sorted_rows(const snapshot& s, const record_type& type, coll
   return p;
 }
 
+// Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
+// another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
+constexpr std::uint64_t sorted_by_creation_max = 1000;
+
+// `walked`: the page in the order of the numbers.
+bool is_to_sort_by_creation(const page& walked, const page_request& request, const key_range& range) {
+  const bool by_creation = request.sort.empty() ? range.in_number_order : request.sort.front().by_creation;
+  return by_creation && walked.complete && walked.total <= sorted_by_creation_max && !walked.rows.empty() &&
+         walked.rows.front().created.ms != 0;
+}
+
 // ---- spellings of phone numbers
 
 // FROZEN.
@@ -119,7 +139,7 @@ bool is_phone_number(const field_spec& f) { return f.format == text_format::phon
 
 // Views have only what aggregates had.
 void gather_spellings(const store& s, const context_declaration& c, const text_formats& formats, std::set<std::string>& keys) {
-  for (page_request next{.limit = spellings_chunk, .sort = {}};;) {
+  for (page_request next{.limit = spellings_chunk, .sort = {{{}, false}}};;) {
     const auto found = list_rows(*s.read(), *c.resource, {false, c.index}, next, 0);
     if (found->rows.empty()) return;
     next.after = found->rows.back().id;
@@ -256,6 +276,7 @@ result<page> list_rows(const snapshot& s, const resource_declaration& resource, 
     if (n++ >= request.offset) p.rows.push_back(decode_row(*resource.row, tail_number(at.key()), at.value()));
     return true;
   });
+  if (is_to_sort_by_creation(p, request, range)) return sorted_rows(s, *resource.row, from, range, request, p.total).value_or(p);
   return p;
 }
 
@@ -279,6 +300,7 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
       p.complete = p.total <= request.scan_limit;
       return p.complete;
     });
+    if (is_to_sort_by_creation(p, request, range)) p = sorted_rows(s, *resource.row, from, range, request, p.total).value_or(p);
   } else if (auto sorted = sorted_rows(s, *resource.row, from, range, request, sort_rows_max)) {
     p = std::move(*sorted);
   } else {

@@ -21,7 +21,7 @@ namespace crema::storage {
 result<page> list_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const page_request& request,
                        std::uint64_t sort_rows_max);
 
-/// Rows that match, in the order of their numbers; those of a finder with an upper bound, in the order of what it bounds. The total is
+/// Rows that match, the oldest first; those of a finder with an upper bound, in the order of what it bounds. The total is
 /// counted, which takes a step of a cursor a match. Sorting as above.
 result<page> find_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max);

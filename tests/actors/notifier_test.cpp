@@ -283,4 +283,41 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("notifier: given free places, then what one person is told about one thing waits for what came before it") {
+  stepped_node n(test_system(), places(4));
+  n.run_until_idle();
+  n.sink->hangs = [](const outgoing_notification& o) { return o.text == "to ann: first"; };
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to bert: the same thing"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).refused);
+  n.run_until_idle();
+  CHECK(texts(n) == std::multiset<std::string>{"to bert: the same thing", "to ann: another thing"});
+}
+
+TEST_CASE("notifier: given tries that fail, are refused or given up at random, then each person hears of each thing in order") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    auto settings = places(4);
+    settings.notify_tries_max = 2;
+    stepped_node n(test_system(), settings);
+    n.run_until_idle();
+    chance random(seed);
+    n.sink->answers = [&](const outgoing_notification&) {
+      return delivery_report{random.one_in(3) ? verdict::try_again : random.one_in(10) ? verdict::refused : verdict::delivered, "no"};
+    };
+    for (int thing = 0; thing < 3; ++thing) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to nobody: 0 0"}).refused);
+    for (int step = 0; step < 10; ++step)
+      for (std::uint64_t thing = 1; thing <= 3; ++thing)
+        (void)n.send("account", thing, deposit{1, "to ann: " + std::to_string(thing) + " " + std::to_string(step)});
+    for (int i = 0; i < 100 && (i == 0 || n.rows_in(storage::table::outbox) > 0); ++i) n.advance(milliseconds(1000));
+    std::map<std::string, std::string> last;  // by person and thing
+    for (const auto& l : n.sink->delivered)
+      if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
+    CHECK(n.sink->delivered.size() + n.node().inspect("deadletters").size() == 33);
+    CHECK(n.node().inspect("health")["notifications"]["waitingForThem"] == 0);
+    check_at_rest(n);
+  }
+}
+
 }  // namespace crema::notifier_test

@@ -5,6 +5,7 @@
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/menu.hpp"
+#include "behaviors/cafeteria/shop.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing::reference_data_test {
@@ -119,6 +120,28 @@ TEST_CASE("reference data: where other shards cannot be asked, the caller is tol
   REQUIRE((sent->done() && sent->answer->refused));
   CHECK(sent->answer->refused->kind == rejection_kind::stopped);
   CHECK(n.event_names().empty());
+}
+
+TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {
+  till n;
+  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"}).refused);
+  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "KRW"}).refused);
+  REQUIRE(n.order_at(100)->ok());
+  CHECK(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"}).refused);
+}
+
+TEST_CASE("reference data: whether another shard has any order is asked anew, also under a lease") {
+  till_among_shards n;
+  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "KRW"}).refused);
+  n.order_at(1);  // refused, but it takes a lease
+  n.answer();
+  const auto change = n.send("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"});
+  n.run_until_idle();
+  REQUIRE(n.waiting.size() == 1);
+  n.waiting.front()(reference_data::tables{{&type_of<cafeteria::order>(), {{0, value::of(cafeteria::order{})}}}});
+  n.run_until_idle();
+  REQUIRE((change->done() && change->answer->refused));
+  CHECK(change->answer->refused->field == "currency");
 }
 
 }  // namespace crema::testing::reference_data_test

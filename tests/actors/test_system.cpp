@@ -11,11 +11,13 @@ result<outcome> decide(const account&, const deposit& c, const given&) {
 
 result<outcome> decide(const account&, const transfer& c, const given& g) {
   trip("decide", c.tag);
+  if (c.tag == "by number") return ask(book{c.ledger, c.tag, c.amt}).at(7);
   if (!g.reply<booked>()) {
     auto o = ask(book{c.ledger, c.tag, c.amt}).undone_by(unbook{c.ledger, c.tag, c.amt});
     return c.keep_refusal ? std::move(o).recording_if_refused(transfer_refused{c.tag}) : std::move(o);
   }
   trip("replied", c.tag);
+  if (c.tag == "only a look") return nothing();
   return record_event(transferred{c.amt, c.tag, c.ledger});
 }
 
@@ -24,10 +26,16 @@ result<outcome> decide(const account&, const close_account&, const given& g) {
 }
 
 result<outcome> decide(const account&, const remind_later& c, const given&) {
+  if (c.tag.starts_with("quiet")) return nothing().then_after(std::chrono::milliseconds(c.after_ms), ring{c.tag});
   return record_event(reminder_set{c.tag}).then_after(std::chrono::milliseconds(c.after_ms), ring{c.tag});
 }
 
-result<outcome> decide(const account&, const ring& c, const given&) { return record_event(rung{c.tag}); }
+// "quiet.." skips its turn once for each dot.
+result<outcome> decide(const account&, const ring& c, const given&) {
+  if (c.tag.ends_with('.')) return nothing().then_after(std::chrono::seconds(1), ring{c.tag.substr(0, c.tag.size() - 1)});
+  return record_event(rung{c.tag});
+}
+
 result<outcome> decide(const account&, const confuse&, const given&) { return record_event(noted{1, "confused"}); }
 
 void evolve(account& s, const deposited& e) {
@@ -59,6 +67,7 @@ void evolve(account& s, const rung& e) { s.tags += e.tag + ","; }
 
 result<outcome> decide(const ledger&, const book& c, const given&) {
   trip("book", c.tag);
+  if (c.tag.starts_with("later")) return nothing().then_after(std::chrono::seconds(1), book{c.ledger, "now", c.amt}).answering(booked{});
   if (c.amt < 0) return rejection::conflict("A ledger books what is positive.");
   return record_event(booked{c.ledger, c.amt});
 }

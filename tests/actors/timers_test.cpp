@@ -125,4 +125,48 @@ TEST_CASE("timers: given an account that is closed before its timer comes due, t
   check_disk(n);
 }
 
+TEST_CASE("timers: given a decision that records nothing, then its timer is set all the same, and outlasts a crash") {
+  timer_node n;
+  (void)n.ask("account", {}, deposit{1, "open"});
+  const auto key = GENERATE(std::optional<idempotency_key>(), std::optional(idempotency_key{{1}, 1}));
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{1000, "quiet.."}, key).refused);
+  for (int turn = 0; turn < 3; ++turn) {
+    n.crash();
+    n.run_until_idle();
+    CHECK(n.rows_in(storage::table::timers) == 1);
+    CHECK(n.tags() == "open,");
+    n.advance(milliseconds(1001));
+  }
+  CHECK(n.tags() == "open,quiet,");
+  check_at_rest(n);
+}
+
+TEST_CASE("timers: given a partner that only sets a timer, then it fires if the asker records, and nothing is undone if not") {
+  timer_node n;
+  (void)n.ask("account", {}, transfer{10, "open", "l"});
+  const bool fails = GENERATE(false, true);
+  const fault asker("replied:later", fails ? 1 : 0);
+  const auto sent = n.send("account", 1, transfer{7, "later", "l"});
+  n.advance(milliseconds(3000));
+  CHECK(sent->ok() == !fails);
+  CHECK(all_rows<ledger>(n, "ledger").at(1).sum == (fails ? 10 : 17));
+  check_at_rest(n);
+}
+
+TEST_CASE("outcome: given a decision that records nothing after an ask, then the partner's step is undone") {
+  timer_node n;
+  (void)n.ask("account", {}, transfer{10, "open", "l"});
+  CHECK_FALSE(n.ask("account", 1, transfer{7, "only a look", "l"}).refused);
+  n.run_until_idle();
+  CHECK(all_rows<ledger>(n, "ledger").at(1).sum == 10);
+}
+
+TEST_CASE("outcome: given an ask by number for a partner that is found by a key, then the request fails") {
+  timer_node n;
+  const auto sent = n.send("account", {}, transfer{7, "by number", "l"});
+  n.advance(milliseconds(3000));
+  REQUIRE((sent->done() && !sent->ok()));
+  CHECK(all_rows<ledger>(n, "ledger").empty());
+}
+
 }  // namespace crema::timers_test

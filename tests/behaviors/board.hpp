@@ -265,11 +265,12 @@ class board {
     }
   };
 
-  /// What a command came to. `recorded` is empty where nothing changed.
+  /// What a command came to. `recorded` is empty where there is neither an event nor a timer.
   struct came_to {
     value answer;
     std::optional<rejection> refused;
     std::optional<effects> recorded;
+    bool has_events = false;  ///< else there is nothing to undo
   };
 
   static rejection is_stopped(const context_declaration& c) { return {rejection_kind::stopped, c.name + " is stopped", {}, 0}; }
@@ -346,7 +347,7 @@ class board {
     for (;;) {
       given_lookups references;
       for (const auto& [at, other] : entities_)
-        if (const auto& of = system_.contexts[at.first]; of.is_reference_data && other.exists)
+        if (const auto& of = system_.contexts[at.first]; other.exists && (of.is_reference_data || !references.has_any(*of.state)))
           references.rows[of.state].push_back({id_of(at), value(*of.state, other.state)});
       given g;
       g.look_up = &references;
@@ -363,19 +364,23 @@ class board {
         return {{}, std::move(decided.why()), {}};
       }
       if (decided->asks.empty()) {
-        if (decided->events.empty()) {
+        const bool changes = !decided->events.empty();
+        if (changes) {
+          held.take(record(self, g.id, shard, decided->events, compensating));
+        } else {
           undo_all();
-          return {decided->answer, {}, {}};
+          held = {};
+          if (decided->timers.empty()) return {decided->answer, {}, {}};
         }
-        held.take(record(self, g.id, shard, decided->events, compensating));
         for (const auto& t : decided->timers)
           held.timers.push_back({now.ms + t.after.count(), {{self, self, false}, g.id, t.command, compensating, ++serial_, 0}});
-        return {decided->answer ? decided->answer : decided->events.front(), {}, std::move(held)};
+        return {decided->answer || !changes ? decided->answer : decided->events.front(), {}, std::move(held), changes};
       }
       for (const auto& asked : decided->asks) {
         const auto* const declared = c.ask_of(asked.command.type());
         REQUIRE(declared != nullptr);
         const auto partner = system_.receiver_of(asked.command.type())->index;
+        REQUIRE_FALSE((asked.to && system_.contexts[partner].key_of));
         const auto there = shard_of(partner, asked.to.value_or(g.id), asked.command);
         if (!declared->only_reads) REQUIRE(there == shard);
         const auto open = open_.insert(began);
@@ -384,7 +389,7 @@ class board {
         if (step.recorded) {
           REQUIRE_FALSE(declared->only_reads);
           held.take(std::move(*step.recorded));
-          if (asked.undo) {
+          if (asked.undo && step.has_events) {
             const auto to = asked.to.value_or(g.id);
             undos.push_back({{self, address_of(partner, to, asked.command), true}, to, asked.undo, true, began, 0});
           }

@@ -34,6 +34,7 @@ struct given_lookups final : lookups {
   std::map<const record_type*, std::vector<reference_row>> rows;
 
   std::span<const reference_row> rows_of(const record_type& state) override { return rows[&state]; }
+  bool has_any(const record_type& state) override { return !rows[&state].empty(); }
   timestamp local_time(timestamp t, const std::string& zone) override {
     REQUIRE(zone == "Asia/Seoul");
     return {t.ms + std::chrono::milliseconds(std::chrono::hours(9)).count()};
@@ -49,6 +50,7 @@ struct history {
   std::chrono::milliseconds ahead_of_utc{};  ///< the clock on the shop's wall
   std::vector<value> replies{};
   system_settings settings{};
+  std::string currency{};  ///< the setting shop.currency
   mutable given_lookups references{};
 
   template <class... Event>
@@ -76,7 +78,7 @@ struct history {
     h.replies.push_back(value::of(std::move(reply)));
     return h;
   }
-  /// One more aggregate of the reference data.
+  /// One more aggregate that the rules may look up.
   template <class Reference>
   history beside(Reference other) const {
     auto h = *this;
@@ -114,6 +116,7 @@ struct history {
     g.settings = &settings;
     g.replies = replies;
     g.look_up = &references;
+    g.currency = currency;
     return decide(state, c, g);
   }
 };

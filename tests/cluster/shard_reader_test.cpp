@@ -228,17 +228,24 @@ TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made
   CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
 }
 
+TEST_CASE("shard reader: a row travels with its creation time") {
+  std::string bytes;
+  put_stored_row(bytes, {7, 1, value::of(fake::cup{}), {1614227304716}});
+  wire::reader in(bytes);
+  CHECK(read_stored_row(in, type_of<fake::cup>()).created.ms == 1614227304716);
+}
+
 TEST_CASE("shard reader: a query is read as it was written, and one that names what there is not is refused") {
   const auto system = fake::make_system();
   const auto& finder = system.contexts[0].resource->finders[0];
   for (const auto& argument : {scalar(), scalar(std::int64_t{-3}), scalar(decimal(-1, 5)), scalar(true), scalar(std::string_view("ann"))}) {
     std::string bytes;
-    put_page_query(bytes, {{}, {1, 2, {{0, true}, {{}, false}}, 3, 4}, &finder, {argument}}, system);
+    put_page_query(bytes, {{}, {1, 2, {{0, true}, {{}, false}, {{}, true, true}}, 3, 4}, &finder, {argument}}, system);
     wire::reader in(bytes);
     const auto read = read_page_query(in, system);
     CHECK((read.finder == &finder && read.arguments == std::vector{argument}));
     CHECK((read.request.offset == 1 && read.request.limit == 2 && read.request.after == 3 && read.request.scan_limit == 4));
-    CHECK(read.request.sort == std::vector<sort_key>{{0, true}, {{}, false}});
+    CHECK(read.request.sort == std::vector<sort_key>{{0, true}, {{}, false}, {{}, true, true}});
   }
   for (const page_query& wrong : {page_query{{false, 99}, {}}, page_query{{true, 99}, {}}, page_query{{}, {0, 1, {{99, false}}}}}) {
     std::string bytes;

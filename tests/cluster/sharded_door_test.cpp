@@ -49,6 +49,26 @@ TEST_CASE("sharded door: a page has rows of all shards, in one order, and their 
   CHECK(t.whole.get({}, 7)->id == 7);
 }
 
+TEST_CASE("sharded door: oldest and newest mean time, whatever the numbers are") {
+  three t;
+  std::int64_t ms = 0;
+  for (const std::uint64_t id : numbers{3, 6, 9, 1, 2, 4, 7, 5, 8}) t.shards[id % 3].rows[id].created = {++ms};
+  CHECK(ids(*t.whole.list({}, {0, 5, {}})) == numbers{3, 6, 9, 1, 2});
+  CHECK(ids(*t.whole.list({}, {0, 4, {{{}, true, true}}})) == numbers{8, 5, 7, 4});
+  CHECK(ids(*t.whole.list({}, {0, 4, {{{}, false}}})) == numbers{1, 2, 3, 4});
+  const auto& finder = t.whole.system().contexts[0].resource->finders[0];
+  CHECK(ids(*t.whole.find({}, finder, {scalar(std::string_view("ann"))}, {0, 4, {}})) == numbers{3, 1, 2, 4});
+}
+
+TEST_CASE("sharded door: given a shard whose times are not in the order of its numbers, then each row is on one page") {
+  three t;
+  std::int64_t ms = 0;
+  for (const std::uint64_t id : numbers{9, 1, 6, 5, 7, 2, 3, 8, 4}) t.shards[id % 3].rows[id].created = {++ms};
+  numbers one_by_one;
+  for (std::uint64_t offset = 0; offset < rows_max; ++offset) one_by_one.push_back(ids(*t.whole.list({}, {offset, 1, {}})).at(0));
+  CHECK(one_by_one == ids(*t.whole.list({}, {0, rows_max, {}})));
+}
+
 TEST_CASE("sharded door: how far one can page has a limit, beyond the last row there is an empty page") {
   const three t;
   CHECK(ids(*t.whole.list({}, {4, 4, {}})) == numbers{5, 6, 7, 8});

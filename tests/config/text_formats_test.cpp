@@ -65,8 +65,10 @@ TEST_CASE("phone numbers: in every country, what is stored stays as it is, with 
 }
 
 TEST_CASE("text formats: currencies, countries and time zones are those that there are") {
-  CHECK((is_currency("KRW") && is_country("KR")));
-  for (const auto* code : {"WON", "krw", "KRWX", "₩"}) CHECK(stored(in("KR"), code, text_format::currency) == "refused");
+  for (const auto* code : {"AED", "KRW", "XCG", "ZWG"}) CHECK(is_currency(code));
+  for (const auto* code : {"AD", "KR", "ZW"}) CHECK(is_country(code));
+  for (const auto* code : {"WON", "krw", "KRWX", "₩", "RW ", "DEM", "XXX", "XAU", "XTS"})
+    CHECK(stored(in("KR"), code, text_format::currency) == "refused");
   for (const auto* code : {"UK", "kr", "KOR"}) CHECK_FALSE(is_country(code));
   for (const auto* zone : {"Asia/Soul", "localtime", "/usr/share/zoneinfo/UTC"})
     CHECK(stored(in("KR"), zone, text_format::time_zone) == "refused");

@@ -3,6 +3,7 @@
 import base64
 import http.server
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -12,7 +13,7 @@ import time
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, drink_of, free_port, order_body, run, total, wait_until
+from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, order_body, run, total, wait_until
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
 
@@ -180,6 +181,7 @@ def test_a_barista_makes_drinks_and_nothing_else(serve, token):
 
 def test_a_guest_sees_when_a_room_is_taken_and_not_by_whom(serve, token):
     node = serve("hotel")
+    assert Caller(node, token("host", hostId=2)).post("/rooms", json={"price": 1, "hostId": 2}).status_code == 201
     stay = {"roomId": 1, "price": 1, "guestId": 3, "startDate": "2121-05-05", "endDate": "2121-05-08"}
     assert Caller(node, token("guest", guestId=3)).post("/books", json=stay).status_code == 201
     other = Caller(node, token("guest", guestId=4))
@@ -187,6 +189,32 @@ def test_a_guest_sees_when_a_room_is_taken_and_not_by_whom(serve, token):
     assert [calendar["stays"] for calendar in taken] == ["21210505-21210508#1"]
     assert other.get("/events?context=calendar").status_code == 200
     assert other.get("/books/search/findByRoomId?roomId=1").status_code == 403
+
+
+def test_a_guest_is_not_taken_at_her_word(serve, token):
+    node = serve("hotel")
+    guest, manager, host = (Caller(node, token(role, guestId=3, hostId=2)) for role in ("guest", "manager", "host"))
+    assert host.post("/rooms", json={"price": 1500, "hostId": 2}).status_code == 201
+    stay = {"roomId": 1, "price": 1, "hostId": 99, "guestId": 3, "startDate": "2121-05-05", "endDate": "2121-05-08"}
+    assert guest.post("/books", json={**stay, "senderRoles": ""}).json()["field"] == "senderRoles"
+    booked = guest.post("/books", json=stay).json()
+    assert (booked["price"], booked["hostId"]) == (4500, 2) and host.get("/books/1").ok
+    over = manager.post("/books", json={**stay, "startDate": "2021-05-05", "endDate": "2021-05-08"}).json()
+    assert (over["price"], over["hostId"]) == (1, 2)
+    # She is a host, too, but not this room's.
+    also_a_host = Caller(node, token("guest", "host", guestId=3, hostId=5))
+    assert [who.request("DELETE", "/books/2").status_code for who in (guest, also_a_host, host)] == [409, 409, 204]
+    assert guest.request("DELETE", "/books/1").status_code == 204
+
+
+def test_a_customer_pays_for_a_phone_what_its_page_says(serve, token):
+    customer = Caller(serve("preorder"), token("customer", userId=1))
+    page = (REPOSITORY / "behaviors" / "preorder" / "pages" / "reserve.tsx").read_text()
+    shown = re.findall(r'id: (\d+), name: "([^"]+)".* price: ([\d_]+)', page)
+    assert shown
+    for number, name, price in shown:
+        reserved = customer.post("/preReservations", json={"userId": 1, "productId": int(number), "productName": "x", "price": 1}).json()
+        assert (reserved["productName"], reserved["price"]) == (name, int(price))
 
 
 def test_a_host_finds_the_rooms_that_are_hers(serve, token):

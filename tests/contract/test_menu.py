@@ -74,13 +74,20 @@ def test_the_report_adds_up_the_whole_shop(node):
     assert node.get(f"{SUMS}/sumOfMonth?yyyymm=199901").json() == []
 
 
-def test_there_is_one_shop_and_what_nobody_knows_is_refused(node):
+def test_there_is_one_shop_and_what_nobody_knows_is_refused(make_node):
+    node = make_node()
     for field, text in (("timeZone", "Asia/Soul"), ("currency", "WON")):
         refused = node.post("/shops", json={field: text})
         assert (refused.status_code, refused.json()["field"]) == (422, field)
     for currency in ("EUR", "KRW"):
         assert node.post("/shops", json={"currency": currency}).ok
     assert [shop["currency"] for shop in embedded(node.get("/shops"), "shops")] == ["KRW"]
+
+
+def test_a_shop_that_has_sold_keeps_the_currency_of_its_setting(make_node):
+    node = make_node({"shop.currency": "KRW"})
+    place(node)
+    assert [node.post("/shops", json=body).status_code for body in ({"currency": "EUR"}, {"currency": "KRW"}, {"timeZone": "UTC"})] == [409, 201, 422]
 
 
 def test_a_sum_of_more_rows_than_the_limit_is_refused_and_never_too_small(make_node):

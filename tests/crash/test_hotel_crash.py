@@ -70,6 +70,7 @@ class Hotel(Story):
             assert all(one[1] <= next_one[0] for one, next_one in itertools.pairwise(sorted(stays))), stays
 
         # Everybody is told of everything, once.
+        wait_until(lambda: total(node, "notifications") >= sum(4 if b["status"] == "Booked" else 6 for b in books.values()), 60, "all notifications")
         said = [(n["bookId"], n["to"], n["text"]) for _, n in all_rows(node, "notifications")]
         assert len(said) == len(set(said))
         count = collections.Counter(book_id for book_id, _, _ in said)

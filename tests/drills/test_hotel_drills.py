@@ -42,7 +42,7 @@ def chains_are_whole(node):
     assert all(states[b["status"]] == payments[i]["status"] for i, b in books.items())
     shown = {i: (b["status"], states[b["status"]]) for i, b in books.items()}
     wait_until(lambda: {i: (r["bookStatus"], r["payStatus"]) for i, r in all_rows(node, "mypages")} == shown, 60, "the view")
-    assert total(node, "notifications") == sum(4 if b["status"] == "Booked" else 6 for b in books.values())
+    wait_until(lambda: total(node, "notifications") == sum(4 if b["status"] == "Booked" else 6 for b in books.values()), 60, "all notifications")
     assert node.get("/actuator/deadletters", headers=node.as_manager).json() == []
 
 

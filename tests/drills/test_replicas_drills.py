@@ -170,7 +170,7 @@ def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(m
             node.restart()
             orders += [place(node, phone) for phone in PHONES[:4]]
         wait_until(lambda: [on_disk(node) for node in nodes] == shards, 60, f"the nodes have the shards {shards}")
-    assert [number for number, _ in all_rows(nodes[0], "orders")] == sorted(orders)
+    assert sorted(number for number, _ in all_rows(nodes[0], "orders")) == sorted(orders)
 
 
 def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
@@ -191,7 +191,7 @@ def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
     assert not n1.is_ready() and wait_until(leaders, 30)[2] == ""
     n3.start()
     wait_until(n1.is_ready, 30)
-    assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
+    assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)
 
 
 def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
@@ -206,4 +206,4 @@ def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
     n2.kill9()  # so that n1 is needed
     answered(lambda: n1.get("/orders"))  # all shards have a leader again
     orders += [place(n1, phone) for phone in PHONES]
-    assert [number for number, _ in all_rows(n1, "orders")] == sorted(orders)
+    assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)

@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import time
 
 import pytest
 
@@ -125,9 +126,37 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         wait_until(lambda: total(nodes[2], "notifications") == 4 * 12 + 2, 30, "two were told of the end")
         trace = nodes[0].get(f"/books/{id_of(answer.headers['Location'])}/trace").json()
         told = [step for tree in trace["steps"] for step in tree["steps"] if step["aggregate"].startswith("alarm/")]
-        assert told and all(step["state"] == "recorded" and step["events"] == ["Notified"] for step in told), trace
+        assert told and all(step["state"] == "recorded" and set(step["events"]) <= {"Notified"} for step in told), trace
     finally:
         cluster.end()
+
+
+def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
+    def phones(node, path):
+        [rows] = node.get(path).json()["_embedded"].values()
+        return [row["phoneNumber"] for row in rows]
+
+    def check(node):
+        for path in ("/orders?", "/drinks/search/findByStatus?status=PaymentApproved&", "/mypages?", "/salePages?"):
+            wait_until(lambda: len(phones(node, path)) == len(came), what=path)
+            assert phones(node, path) == came
+            assert phones(node, path + "sort=created,desc&size=4&page=1") == came[::-1][4:8]
+
+    came = [PHONES[0]] * 6 + PHONES[::-1]
+    with leader_of_three_shards(tmp_path / "three", {}) as node:
+        for phone in came:
+            drink_of(node, place(node, phone))
+            now = time.time()
+            wait_until(lambda: time.time() > now + 0.001, what="the next millisecond")
+        check(node)
+        back_up(node, tmp_path / "backup")
+    two = Cluster(tmp_path / "two", settings={"cluster.shards": 2}, names=["n1"])
+    restore(tmp_path / "backup", two.nodes["n1"].data, "--shards", "2")
+    del two.nodes["n1"].settings["cluster.join"]
+    try:
+        check(two.start().nodes["n1"])
+    finally:
+        two.end()
 
 
 def operate(node, *words, fails=False):

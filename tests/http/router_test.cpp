@@ -368,6 +368,7 @@ TEST_CASE("router: several sort parameters count in order, in any case, and an e
   CHECK(keys("sort=qty,DESC&sort=phoneNumber") == list{{1, true}, {0, false}});
   CHECK(keys("sort=phoneNumber,Asc&sort=qty&sort=phoneNumber,desc") == list{{0, false}, {1, false}});
   CHECK(keys("sort=phoneNumber,qty,desc") == list{{0, true}, {1, true}});
+  CHECK(keys("sort=created,desc") == list{{{}, true, true}});
   CHECK(keys("sort=").empty());
   CHECK(keys("sort=,desc&sort=id,%20desc") == list{{{}, true}});
 }

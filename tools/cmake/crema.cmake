@@ -26,7 +26,6 @@ crema_import(cctz::cctz cctz cctz/time_zone.h)
 # On Debian 12, tools/install-deps.sh puts only its headers beside the library.
 crema_import(phonenumber::phonenumber "phonenumber;libphonenumber.so.8" phonenumbers/phonenumberutil.h)
 crema_import(protobuf::protobuf protobuf google/protobuf/message_lite.h)
-crema_import(icu::uc icuuc unicode/ucurr.h)
 crema_import(cjose::cjose cjose cjose/cjose.h)
 crema_import(libpq::libpq pq postgresql/libpq-fe.h)
 crema_import(systemd::systemd systemd systemd/sd-daemon.h)

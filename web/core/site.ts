@@ -11,6 +11,9 @@ export const systemName = written.system ?? "";
 /** The setting shop.currency. Empty: there is none. */
 export const nodeCurrency = written.currency ?? "";
 
+/** The codes that the node takes as a currency. */
+export const currencyCodes = written.currencies?.split(" ") ?? [];
+
 /** Days and months begin when they do where the shop is, wherever the reader is. */
 export const shopZone = written.timeZone || "UTC";
 

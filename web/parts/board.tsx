@@ -23,10 +23,10 @@ export function withMoved<T extends Work>(status: string, { rows, total }: Found
   const isElsewhere = (id: number) => moved.some(row => row.id === id && row.status !== status);
   const stay = rows.filter(({ id }) => !isElsewhere(id));
   const come = moved.filter(row => row.status === status && !rows.some(({ id }) => id === row.id));
-  return {
-    rows: [...stay, ...come].sort((a, b) => a.id - b.id),
-    total: total - (rows.length - stay.length) + come.length,
-  };
+  // The node's order is by time. Until it has told where a moved row stands, its number is the best guess.
+  const all = [...stay];
+  for (const row of come) all.splice(all.map(({ id }) => id < row.id).lastIndexOf(true) + 1, 0, row);
+  return { rows: all, total: total - (rows.length - stay.length) + come.length };
 }
 
 export interface BoardRows<T extends Work> {

@@ -17,7 +17,7 @@ const PAGE_SIZE = 50;
 
 /**
  * What is known once the newest page was read again. Older rows stay while nothing is missing in between. So do those that were put in
- * ahead of the node's answer, until it has them, too.
+ * ahead of the node's answer, until it has them, too. The order is the node's: with shards, a higher number may be older.
  */
 export function withNewest<T extends Numbered>(
   known: readonly T[],
@@ -25,11 +25,13 @@ export function withNewest<T extends Numbered>(
   ahead: ReadonlySet<number> = new Set(),
   size = PAGE_SIZE,
 ): readonly T[] {
-  const top = newest[0]?.id ?? 0;
-  const bottom = newest.at(-1)?.id ?? 0;
-  const waiting = known.filter(({ id }) => id > top && ahead.has(id));
-  const joins = newest.length < size || known.some(({ id }) => id >= bottom && id <= top);
-  return [...waiting, ...newest, ...(joins ? known.filter(({ id }) => id < bottom) : [])];
+  const isFresh = ({ id }: T) => newest.some(row => row.id === id);
+  const joinsAt = known.map(isFresh).lastIndexOf(true);
+  const isAll = newest.length < size;
+  if (!isAll && joinsAt < 0) return newest;
+  const waiting = known.filter(row => ahead.has(row.id) && !isFresh(row));
+  const older = isAll ? [] : known.slice(joinsAt + 1).filter(({ id }) => !ahead.has(id));
+  return [...waiting, ...newest, ...older];
 }
 
 export interface Rows<T> {
@@ -45,7 +47,7 @@ export interface Rows<T> {
 
 /** The rows of a collection or finder; `path` undefined: none yet. */
 export function useRows<T extends Numbered>(path: string | undefined, options: Options = {}): Rows<T> {
-  const pages = path && withQuery(path, `sort=id,desc&size=${PAGE_SIZE}`);
+  const pages = path && withQuery(path, `sort=created,desc&size=${PAGE_SIZE}`);
   const [newest, reload] = useLoaded<unknown>(pages, options);
   const known = useMemo(() => signal<readonly T[]>([]), [path]);
   const oldest = useMemo(() => signal<number | undefined>(undefined), [path]);
@@ -80,14 +82,14 @@ export function useRows<T extends Numbered>(path: string | undefined, options: O
   const readMore = async () => {
     const before = known.peek();
     const page = rowsOf<T>(await read(`${pages}&page=${Math.floor(before.length / PAGE_SIZE)}`));
-    const last = known.peek().at(-1)?.id ?? Number.POSITIVE_INFINITY;
-    known.value = [...known.peek(), ...page.filter(row => row.id < last)];
+    const shown = new Set(known.peek().map(({ id }) => id));
+    known.value = [...known.peek(), ...page.filter(({ id }) => !shown.has(id))];
     if (page.length < PAGE_SIZE) oldest.value = known.peek().at(-1)?.id;
   };
   const put = (row: T) => {
-    const others = known.peek().filter(({ id }) => id !== row.id);
-    if (others.length === known.peek().length) ahead.current = new Set([...ahead.current, row.id]);
-    known.value = [...others, row].sort((a, b) => b.id - a.id);
+    const isNew = !known.peek().some(({ id }) => id === row.id);
+    if (isNew) ahead.current = new Set([...ahead.current, row.id]);
+    known.value = isNew ? [row, ...known.peek()] : known.peek().map(other => (other.id === row.id ? row : other));
   };
   const rows = known.value;
   return { rows, newest, isComplete: rows.at(-1)?.id === oldest.value, readMore, put, reload };

@@ -17,3 +17,6 @@ test("a row that the node tells of already does not count twice", () => {
   const found = withMoved("made", { rows: [row(2, "made")], total: 1 }, [row(2, "made")]);
   assert.deepEqual([ids(found.rows), found.total], [[2], 1]);
 });
+
+test("a new row with a low number stays behind older ones", () =>
+  assert.deepEqual(ids(withMoved("new", { rows: [row(90, "new"), row(1, "new")], total: 2 }, []).rows), [90, 1]));

@@ -13,6 +13,9 @@ test("the newest page replaces its rows, and older ones stay", () => {
   assert.deepEqual(now.map(({ text }) => text).join(" "), "new new new old old old");
 });
 
+test("the order is the node's, whatever the numbers are", () =>
+  assert.deepEqual(idsOf(withNewest(rows(4, 90, 1, 87), fresh(7, 4, 90), new Set(), 3)), [7, 4, 90, 1, 87]));
+
 test("a row that went is gone", () =>
   assert.deepEqual(idsOf(withNewest(rows(9, 8, 7, 6), fresh(9, 7), new Set(), 2)), [9, 7, 6]));
 

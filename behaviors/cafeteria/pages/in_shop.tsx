@@ -15,9 +15,8 @@ import type { components } from "./schema";
 // Currencies by their digits behind the point, where these are not two.
 // ISO 4217's own list. Intl tells how many digits people write, which is fewer for some (IQD) and may change with the browser's version.
 const notTwo: Readonly<Record<number, string>> = {
-  0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
+  0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF",
   3: "BHD IQD JOD KWD LYD OMR TND",
-  4: "CLF UYW",
 };
 
 /** Amounts are whole numbers of a currency's minor unit: won, cents. How many of them make one: 100 of "EUR". 1 without a currency. */

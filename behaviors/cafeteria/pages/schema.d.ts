@@ -334,7 +334,7 @@ export type components = {
             /** @description Whether the shop's page has a field for an e-mail address. */
             asksForEmail: boolean;
             /**
-             * @description Of all prices and amounts (ISO 4217). A change converts none of them.
+             * @description Of all prices and amounts (ISO 4217). It cannot be changed after the first order.
              * @example KRW
              */
             currency: string | null;

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { request } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
 import { create } from "../../../web/core/rows";
+import { currencyCodes } from "../../../web/core/site";
 import { Act, Sure } from "../../../web/parts/act";
 import { type Field, Form, type Values } from "../../../web/parts/form";
 import { notify } from "../../../web/parts/notices";
@@ -15,7 +16,7 @@ import "./manager.css";
 
 function ShopForm() {
   const names = new Intl.DisplayNames(language.value, { type: "currency" });
-  const choices = Intl.supportedValuesOf("currency").map(value => ({ value, label: `${value} · ${names.of(value)}` }));
+  const choices = currencyCodes.map(value => ({ value, label: `${value} · ${names.of(value)}` }));
   const zones = { suggestions: Intl.supportedValuesOf("timeZone"), hint: say("timeZoneHint") };
   const fields: readonly Field[] = [
     { name: "currency", label: say("currency"), kind: "choice", choices, value: currency(), hint: say("currencyHint") },

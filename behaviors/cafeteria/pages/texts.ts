@@ -78,8 +78,8 @@ export const say = texts({
   theShop: ["Your café", "매장 설정"],
   currency: ["Currency", "통화"],
   currencyHint: [
-    "Choose it first: a change converts no price and no sale.",
-    "먼저 선택하세요. 통화를 바꿔도 가격과 매출은 환산되지 않습니다.",
+    "Choose it first: a change converts no price, and after the first order it cannot be changed.",
+    "먼저 선택하세요. 통화를 바꿔도 가격은 환산되지 않으며, 첫 주문 후에는 바꿀 수 없습니다.",
   ],
   timeZone: ["Time zone", "시간대"],
   timeZoneHint: [

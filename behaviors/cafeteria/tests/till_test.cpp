@@ -115,4 +115,21 @@ TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is n
   CHECK(as<daily_sale>(sums[1].row).sum_amt == most);
 }
 
+TEST_CASE("shop: given an order, then the currency stays, whether the shop or the setting has named it") {
+  const set_up_shop in_won{"Asia/Seoul", "KRW"}, in_euros{"Asia/Seoul", "EUR"}, zone_only{"Asia/Seoul"};
+  history<shop> by_setting;
+  by_setting.currency = "KRW";
+  for (const auto& past : {history<shop>::of(compose<shop_set_up>(in_won)), by_setting}) {
+    CHECK(only<shop_set_up>(past.when(in_euros)).currency == "EUR");
+    CHECK(conflicts(past.beside(order{}).when(in_euros)));
+    CHECK(only<shop_set_up>(past.beside(order{}).when(in_won)).currency == "KRW");
+  }
+  CHECK(by_setting.beside(order{}).when(zone_only).ok());
+  CHECK(history<shop>{}.beside(order{}).when(in_euros).ok());  // its amounts had none
+}
+
+TEST_CASE("shop: given a currency, when it is left out, then that is refused") {
+  CHECK(invalid(history<shop>::of(shop_set_up{std::nullopt, "KRW"}).when(set_up_shop{"Asia/Seoul"}), "currency"));
+}
+
 }  // namespace crema::cafeteria::till_test

@@ -1,9 +1,11 @@
 // One booking as guest and host see it: which room, when, and how booking and payment stand.
 
 import type { ComponentChildren } from "preact";
-import { money } from "../../../web/core/format";
+import { dayInShop, money } from "../../../web/core/format";
+import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
 import type { Numbered } from "../../../web/core/rows";
+import { Sure } from "../../../web/parts/act";
 import { Badge, type Tone } from "../../../web/parts/values";
 import { fromTo, nights } from "./days";
 import type { components } from "./schema";
@@ -13,6 +15,9 @@ export type Booking = components["schemas"]["mypage"] & Numbered;
 
 export const isCanceled = ({ bookStatus }: Booking): boolean => bookStatus === "BookCanceled";
 
+/** From then on, it is the host's to cancel. */
+export const hasBegun = ({ startDate }: Booking): boolean => startDate <= dayInShop();
+
 /** Where a booking is whose payment has not followed it yet. */
 export const underWay = (booking: Booking): string | undefined =>
   isCanceled(booking) && booking.payStatus !== "PayCanceled" ? `/books/${booking.id}` : undefined;
@@ -20,6 +25,18 @@ export const underWay = (booking: Booking): string | undefined =>
 function stateOf(booking: Booking): { tone: Tone; text: string } {
   if (!isCanceled(booking)) return { tone: "good", text: say("isBooked") };
   return underWay(booking) ? { tone: "busy", text: say("givingBack") } : { tone: "plain", text: say("isCanceled") };
+}
+
+export function CancelBooking({ booking, onCanceled }: { booking: Booking; onCanceled: (now: Booking) => void }) {
+  const cancel = async () => {
+    await request("DELETE", `/books/${booking.id}`);
+    onCanceled({ ...booking, bookStatus: "BookCanceled" });
+  };
+  return (
+    <Sure keep={say("keep")} question={say("cancelQuestion")} onAct={cancel} done={say("nowCanceled")}>
+      {say("cancel")}
+    </Sure>
+  );
 }
 
 export function BookingCard({ booking, children }: { booking: Booking; children?: ComponentChildren }) {

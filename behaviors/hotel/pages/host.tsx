@@ -8,7 +8,7 @@ import { type Field, Form, type Values } from "../../../web/parts/form";
 import { Cards, useOwnRows, useRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
 import { notify } from "../../../web/parts/notices";
-import { type Booking, BookingCard, underWay } from "./booking_card";
+import { type Booking, BookingCard, CancelBooking, hasBegun, isCanceled, underWay } from "./booking_card";
 import { nameOf, termsOf } from "./room";
 import type { components } from "./schema";
 import { say } from "./texts";
@@ -81,6 +81,7 @@ function BookingsOf({ host }: { host: string }) {
         {booking => (
           <BookingCard booking={booking}>
             {booking.guestId !== null && <p>{say("guestOf", { id: booking.guestId })}</p>}
+            {hasBegun(booking) && !isCanceled(booking) && <CancelBooking booking={booking} onCanceled={bookings.put} />}
           </BookingCard>
         )}
       </Cards>

@@ -3,6 +3,27 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
+        /** alarm */
+        alarm: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * Format: int64
+             * @description What the caller calls the booking; by default its number.
+             */
+            readonly bookId: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly createTime: string;
+            /** Format: int64 */
+            readonly id?: number;
+            readonly text: string;
+            /** @description "guest" or "host", and whose number is known. */
+            readonly to: string;
+        };
         /** book */
         book: {
             readonly _links?: {
@@ -130,7 +151,7 @@ export type components = {
              */
             readonly startDate: string;
         };
-        /** alarm */
+        /** sentNotification */
         notification: {
             readonly _links?: {
                 [key: string]: {

@@ -1,11 +1,10 @@
 // What a guest has booked, and canceling it.
 
-import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
-import { Sure } from "../../../web/parts/act";
+import { hasRole } from "../../../web/core/session";
 import { Cards, useOwnRows } from "../../../web/parts/lists";
 import { Me } from "../../../web/parts/me";
-import { type Booking, BookingCard, isCanceled, underWay } from "./booking_card";
+import { type Booking, BookingCard, CancelBooking, hasBegun, isCanceled, underWay } from "./booking_card";
 import { say } from "./texts";
 
 function StaysOf({ guest }: { guest: string }) {
@@ -13,19 +12,16 @@ function StaysOf({ guest }: { guest: string }) {
     when: event => event.guestId === Number(guest),
     underWay,
   });
-  const cancel = (booking: Booking) => async () => {
-    await request("DELETE", `/books/${booking.id}`);
-    stays.put({ ...booking, bookStatus: "BookCanceled" });
-  };
   return (
     <Cards of={stays} empty={say("noStays")} next={<a href={href("rooms")}>{say("toRooms")}</a>}>
       {booking => (
         <BookingCard booking={booking}>
-          {!isCanceled(booking) && (
-            <Sure keep={say("keep")} question={say("cancelQuestion")} onAct={cancel(booking)} done={say("nowCanceled")}>
-              {say("cancel")}
-            </Sure>
-          )}
+          {!isCanceled(booking) &&
+            (hasBegun(booking) && !hasRole("manager") ? (
+              <small>{say("askHostToCancel")}</small>
+            ) : (
+              <CancelBooking booking={booking} onCanceled={stays.put} />
+            ))}
         </BookingCard>
       )}
     </Cards>

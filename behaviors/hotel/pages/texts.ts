@@ -49,6 +49,10 @@ export const say = texts({
   givingBack: ["Canceled, your money is coming back", "취소됨, 환불 진행 중"],
   isCanceled: ["Canceled, money returned", "취소됨, 환불 완료"],
   cancel: ["Cancel booking", "예약 취소"],
+  askHostToCancel: [
+    "This stay has begun. To cancel it, ask the host.",
+    "숙박이 시작되었습니다. 취소하려면 호스트에게 문의하세요.",
+  ],
   cancelQuestion: ["Cancel this booking?", "이 예약을 취소할까요?"],
   nowCanceled: ["The booking is canceled. You get your money back.", "예약이 취소되었습니다. 결제 금액은 환불됩니다."],
   host: ["For hosts", "호스트"],

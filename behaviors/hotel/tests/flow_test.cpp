@@ -26,7 +26,7 @@ using crema::testing::chance;
 namespace {
 
 enum : std::uint16_t { in_room, in_book, in_pay, in_mypage, in_alarm, in_calendar };
-enum : std::size_t { mypages };
+enum : std::size_t { mypages, notifications };
 constexpr std::uint64_t room_count = 3;
 
 calendar_date may(std::uint64_t day) { return {static_cast<std::int32_t>(20210500 + day)}; }
@@ -80,8 +80,7 @@ std::map<std::string, std::string> calendars_by_the_books(const board& b) {
 void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix, bool reject_overlaps) {
   nothing_false_is_shown(b, reject_overlaps);
   std::size_t cancels = 0;
-  std::set<std::string> due;                                // notifications, by their key
-  std::multiset<std::pair<std::string, std::string>> told;  // whom, what
+  std::map<std::pair<std::int64_t, std::string>, std::vector<std::string>> due, heard;  // by booking and receiver, in order
   for (std::uint64_t id = 1; id <= tried; ++id) {
     INFO("booking " << id);
     const auto* s = b.state<book>(in_book, id);
@@ -104,8 +103,7 @@ void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix,
     CHECK(p->price == s->price);
 
     const auto expect = [&](const std::string& to, const std::string& text) {
-      due.insert(std::to_string(id) + "|" + to + "|" + text);
-      told.emplace(to, prefix + " " + text);
+      due[{static_cast<std::int64_t>(id), to}].push_back(prefix + " " + text);
     };
     const auto guest = called("guest", s->guest_id), host = called("host", s->host_id);
     expect(guest, "Your booking is made");
@@ -119,13 +117,9 @@ void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix,
     }
   }
   CHECK(b.recorded<book_canceled>().size() == cancels);
-  std::set<std::string> sent;
-  for (const auto& [key, a] : b.collection<hotel::alarm>(in_alarm)) sent.insert(key);
-  CHECK(sent == due);
-  CHECK(b.recorded<notified>().size() == due.size());
-  std::multiset<std::pair<std::string, std::string>> heard;
-  for (const auto& n : b.told) heard.emplace(n.to, n.text);
-  CHECK(heard == told);
+  for (const auto& n : b.told) heard[{n.number, n.to}].push_back(n.text);
+  CHECK(heard == due);
+  CHECK(b.view<sent_notification>(notifications).size() == b.told.size());
 
   auto calendars = calendars_by_the_books(b);
   for (const auto& [room, c] : b.collection<calendar>(in_calendar)) CHECK(c->stays == calendars[room]);

@@ -51,6 +51,8 @@ const notified was_notified{{11, "guest 10", "Hello Your booking is made", feb_2
 
 reserve_stay stay_of(std::int64_t booking, calendar_date from, calendar_date to) { return {1, booking, from, to}; }
 
+place_booking by_a_guest() { return compose<place_booking>(three_nights, sender{"[guest]"}); }
+
 books guest_asks() { return books{}.under(defaults_of(hotel::hotel())); }
 /// The room was never registered, and overlaps are not looked for.
 books at_the_desk() { return guest_asks().where("rejectOverlaps", false).with(room_registered{}); }
@@ -131,14 +133,54 @@ TEST_CASE("hotel book: given neither guest nor host, when placed, then none is m
   CHECK_FALSE(e.host_id.has_value());
 }
 
-TEST_CASE("hotel book: given no hostId, when placed, then payment and booking have that of the room") {
+TEST_CASE("hotel book: given a room with a host, when placed, then payment and booking have that host") {
   auto c = three_nights;
   c.host_id = std::nullopt;
   const auto past = guest_asks().where("rejectOverlaps", false).with(was_registered);
   CHECK(as<approve_payment>(asked(past.when(c)).command).host_id == 20);
   CHECK(only<booked>(past.with(was_paid).when(c)).host_id == 20);
   c.host_id = 21;
-  CHECK(only<booked>(past.with(was_paid).when(c)).host_id == 21);
+  CHECK(only<booked>(past.with(was_paid).when(c)).host_id == 20);
+  CHECK(only<booked>(at_the_desk().with(was_paid).when(c)).host_id == 21);  // the room has none
+}
+
+TEST_CASE("hotel book: given a guest's token, when placed, then price and host come from the room") {
+  auto c = by_a_guest();
+  c.price = 1;
+  c.host_id = 99;
+  c.start_date = {20210227};
+  c.end_date = {20210302};
+  const auto desk = guest_asks().where("rejectOverlaps", false);
+  const auto pay = as<approve_payment>(asked(desk.with(was_registered).when(c)).command);
+  const auto e = only<booked>(desk.with(was_registered).with(was_paid).when(c));
+  CHECK((pay.price == 4500 && pay.host_id == 20));
+  CHECK((e.price == 4500 && e.host_id == 20));
+  CHECK_FALSE(only<booked>(at_the_desk().with(was_paid).when(c)).host_id.has_value());
+  CHECK(invalid(desk.with(room_registered{{price_max}}).when(c), "endDate"));
+}
+
+TEST_CASE("hotel book: given a guest's token, then the room must be registered, the stay must be to come, and bookId is refused") {
+  const auto check = as<check_room>(asked(guest_asks().when(by_a_guest())).command);
+  CHECK(invalid(rooms{}.where("requireRoom", false).when(check), "roomId"));
+  auto c = by_a_guest();
+  c.start_date = {20210225};
+  CHECK(guest_asks().when(c).ok());
+  c.start_date = {20210224};
+  CHECK(invalid(guest_asks().when(c), "startDate"));
+  c = by_a_guest();
+  c.book_id = 4711;
+  CHECK(invalid(guest_asks().when(c), "bookId"));
+}
+
+TEST_CASE("hotel book: given a stay that has begun, then its host or a manager cancels it, and not its guest") {
+  constexpr timestamp may_5_begins{1620172800000};
+  const cancel_booking by_guest{"[guest]"}, by_both{"[guest][host]"};
+  const auto past = at_the_desk().then(was_booked);
+  CHECK(past.at({may_5_begins.ms - 1}).when(by_guest).ok());
+  CHECK(conflicts(past.at(may_5_begins).when(by_guest)));
+  CHECK(past.at(may_5_begins).when(by_both).ok());
+  CHECK(past.at(may_5_begins).when(cancel_booking{}).ok());
+  CHECK(nothing_came_of(past.then(was_canceled).at(may_5_begins).when(by_guest)));
 }
 
 TEST_CASE("hotel book: when the departure is not after the arrival, then endDate is refused before anybody is asked") {
@@ -254,9 +296,9 @@ TEST_CASE("hotel pay: given no payment or one already taken back, when voided or
 // ---- alarm
 
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
-  const send_alarm c{11, 4711, "guest 10", "Your booking is made", "Booked"};
+  const send_alarm c{11, 4711, "guest 10", booking_step::booked};
   const auto by_default = only<notified>(alarms{}.under(defaults_of(hotel::hotel())).when(c));
-  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", feb_2021, 11, "Booked"}}));
+  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", feb_2021, 11, booking_step::booked}}));
   CHECK(answered(alarms::of(by_default).state) == answered(by_default));
   const auto set = only<notified>(alarms{}.where("alarm.prefix", std::string("Dear guest,")).when(c));
   CHECK(set.text == "Dear guest, Your booking is made");
@@ -264,11 +306,11 @@ TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the 
 
 TEST_CASE("hotel alarm: given it was sent, when sent again, then nothing changes") {
   CHECK(nothing_came_of(
-      alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", "Your booking is made", "Booked"})));
+      alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", booking_step::booked})));
 }
 
-TEST_CASE("hotel alarm: two notifications share a key only if booking, receiver and text are the same") {
-  const send_alarm c{11, 4711, "guest 10", "Your booking is made", "Booked"};
+TEST_CASE("hotel alarm: all that one receiver is told of one booking has one key") {
+  const send_alarm c{11, 4711, "guest 10", booking_step::booked};
   auto other = c;
   CHECK(alarm_key(other) == alarm_key(c));
   other.booking = 12;  // of the same bookId
@@ -277,8 +319,21 @@ TEST_CASE("hotel alarm: two notifications share a key only if booking, receiver 
   other.to = "host 10";
   CHECK(alarm_key(other) != alarm_key(c));
   other = c;
-  other.text = "Your booking is canceled";
-  CHECK(alarm_key(other) != alarm_key(c));
+  other.told_step = booking_step::canceled;
+  CHECK(alarm_key(other) == alarm_key(c));
+}
+
+TEST_CASE("hotel alarm: given a step that comes early, then those before it are told first, and not again") {
+  auto past = alarms::of(was_notified).under(defaults_of(hotel::hotel()));
+  const auto told = past.when(send_alarm{11, 11, "guest 10", booking_step::refunded});
+  std::vector<std::string> sentences;
+  for (const auto& e : told->events) {
+    sentences.push_back(as<notified>(e).text);
+    past.take(as<notified>(e));
+  }
+  CHECK(sentences ==
+        std::vector<std::string>{"Hello Your payment is approved", "Hello Your booking is canceled", "Hello Your payment is canceled"});
+  CHECK(nothing_came_of(past.when(send_alarm{11, 11, "guest 10", booking_step::canceled})));
 }
 
 // ---- calendar
@@ -410,12 +465,12 @@ TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
   const auto system = hotel::hotel();
   const auto booking = told_by(system, was_booked);
   REQUIRE(booking.size() == 2);
-  CHECK(same(as<send_alarm>(booking[0].command), send_alarm{11, 11, "guest 10", "Your booking is made", "Booked"}));
-  CHECK(same(as<send_alarm>(booking[1].command), send_alarm{11, 11, "host 20", "Your room is booked", "Booked"}));
+  CHECK(same(as<send_alarm>(booking[0].command), send_alarm{11, 11, "guest 10", booking_step::booked}));
+  CHECK(same(as<send_alarm>(booking[1].command), send_alarm{11, 11, "host 20", booking_step::booked}));
   const auto payment = told_by(system, was_paid);
   REQUIRE(payment.size() == 2);
-  CHECK(same(as<send_alarm>(payment[0].command), send_alarm{11, 11, "guest 10", "Your payment is approved", "PayApproved"}));
-  CHECK(same(as<send_alarm>(payment[1].command), send_alarm{11, 11, "host 20", "Your room is paid", "PayApproved"}));
+  CHECK(same(as<send_alarm>(payment[0].command), send_alarm{11, 11, "guest 10", booking_step::paid}));
+  CHECK(same(as<send_alarm>(payment[1].command), send_alarm{11, 11, "host 20", booking_step::paid}));
   for (const auto& t : booking) CHECK(t.key == alarm_key(as<send_alarm>(t.command)));
 }
 
@@ -446,14 +501,14 @@ TEST_CASE("hotel: a canceled booking cancels its payment and tells the guest, th
   CHECK_FALSE(all[0].to.has_value());  // the booking's own number
   CHECK(same(as<release_stay>(all[1].command), release_stay{1, 11, may_8}));
   CHECK(all[1].key == calendar_key(1));
-  CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", "Your booking is canceled", "BookCanceled"}));
+  CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", booking_step::canceled}));
 }
 
 TEST_CASE("hotel: the guest is told of a canceled payment, and nobody of a voided one") {
   const auto system = hotel::hotel();
   const auto all = told_by(system, was_refunded);
   REQUIRE(all.size() == 1);
-  CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", "Your payment is canceled", "PayCanceled"}));
+  CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", booking_step::refunded}));
   CHECK(told_by(system, was_voided).empty());
 }
 

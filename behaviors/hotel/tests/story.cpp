@@ -1,7 +1,7 @@
 // The hotel: each booking has its payment, and guest and host hear of each step once; calendars hold the stays that stand.
 #include "behaviors/hotel/hotel.hpp"
 
-#include <set>
+#include <map>
 
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
@@ -59,32 +59,28 @@ void check_booking(std::uint64_t id, const book& s, const final_state& end, find
   found.expect(page.book == s.status && page.pay == p.status, "mypage ", id, " does not show its booking");
 }
 
-// By their key: what guest and host must have heard of each booking.
-std::set<std::string> alarms_due(const std::map<std::uint64_t, book>& books) {
-  std::set<std::string> due;
-  for (const auto& [id, s] : books) {
-    const auto guest = "guest " + std::to_string(s.guest_id.value_or(0)), host = "host " + std::to_string(s.host_id.value_or(0));
-    std::vector<std::pair<std::string, std::string>> told{
-        {guest, "Your booking is made"}, {guest, "Your payment is approved"}, {host, "Your room is booked"}, {host, "Your room is paid"}};
-    if (s.status == book_status::canceled) {
-      told.emplace_back(guest, "Your booking is canceled");
-      told.emplace_back(guest, "Your payment is canceled");
-    }
-    for (const auto& [to, text] : told) due.insert(alarm_key(send_alarm{static_cast<std::int64_t>(id), s.book_id, to, text}));
-  }
-  return due;
-}
-
+// Guest and host have heard of each step of each booking once, and in order.
 void check_alarms(const final_state& end, const std::map<std::uint64_t, book>& books, findings& found) {
-  std::set<std::string> sent;
-  const auto alarm_context = end.system.context_named("alarm").index;
-  for (const auto& r : end.journal) {
-    if (r.subject.context != alarm_context || r.events.empty()) continue;
-    found.expect(sent.insert(r.subject.key).second, "'", r.subject.key, "' was told twice");
+  using enum booking_step;
+  std::map<std::string, std::vector<booking_step>> due, told;  // by the alarm's key
+  for (const auto& [id, s] : books) {
+    const auto key = [number = static_cast<std::int64_t>(id)](const std::string& role, std::optional<std::int64_t> who) {
+      return alarm_key(send_alarm{number, 0, role + " " + std::to_string(who.value_or(0))});
+    };
+    auto& to_guest = due[key("guest", s.guest_id)] = due[key("host", s.host_id)] = {booked, paid};
+    if (s.status == book_status::canceled) to_guest.insert(to_guest.end(), {canceled, refunded});
   }
-  const auto due = alarms_due(books);
-  for (const auto& key : due) found.expect(sent.contains(key), "'", key, "' was not told");
-  for (const auto& key : sent) found.expect(due.contains(key), "'", key, "' was told, and is not so");
+  std::size_t count = 0;
+  for (const auto& r : end.journal)
+    for (const auto& e : r.events)
+      if (const auto* n = e.as<notified>()) {
+        told[r.subject.key].push_back(n->told_step);
+        ++count;
+      }
+  found.expect(told.size() == due.size(), told.size(), " were told of a booking, instead of ", due.size());
+  for (const auto& [key, steps] : due) found.expect(told[key] == steps, "'", key, "' was not told each step once, in order");
+  found.expect(end.view<sent_notification>("notification").size() == count, "there are ", count,
+               " notifications, and another number is shown");
 }
 
 std::string stay_text(std::uint64_t id, const book& s) {

@@ -420,7 +420,8 @@ def test_events_of_the_whole_flow(make_node):
     events = all_events(fresh)
     are_events(events)
     counts = collections.Counter(e["eventType"] for e in events)
-    assert counts.pop("Notified") == total(fresh, "notifications") >= 5
+    assert counts.pop("Notified") == 6
+    told(fresh, booking, 6)
     assert counts == {"RoomRegistered": 1, "Booked": 1, "PaymentApproved": 1, "BookCanceled": 1, "PaymentCanceled": 1, "RoomRemoved": 1}
     booked = next(e for e in events if e["eventType"] == "Booked")
     assert {k: booked[k] for k in ("id", "bookId", "roomId", "price", "hostId", "guestId", "startDate", "endDate", "status", "context")} == {
@@ -436,7 +437,8 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     kept, gone = (settled(fresh, book(fresh, guestId=3, hostId=4)) for _ in range(2))
     fresh.delete(f"/books/{gone}")
     assert is_canceled(fresh, gone)
-    nothing_under_way(fresh)
+    told(fresh, kept, 4)
+    told(fresh, gone, 6)
     paths = [f"/{c}/{i}" for c in ("books", "payments", "mypages") for i in (kept, gone)] + ["/notifications?size=100"]
     before = [fresh.get(p).json() for p in paths]
     fresh.kill9()

@@ -72,7 +72,7 @@ interface Phone {
   readonly colour: string;
 }
 
-/** The API takes any product at any price: this is the shop's own list. */
+/** The shop's list, as in phones.hpp: a customer pays the price that stands there. */
 const phones: readonly Phone[] = [
   { id: 1, name: "Crema One", storage: "128 GB", price: 790_000, colour: "#8a6a50" },
   { id: 2, name: "Crema One Plus", storage: "256 GB", price: 1_090_000, colour: "#5b3420" },

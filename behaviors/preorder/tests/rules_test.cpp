@@ -373,4 +373,27 @@ TEST_CASE("preorder: the hidden marks are not answered") {
     }
 }
 
+TEST_CASE("preorder: given a customer's token, when reserved, then name and price are the shop's, and so is the status") {
+  auto c = compose<reserve>(a_phone, sender{"[customer]"});
+  const auto pay = as<pay_reservation>(asked(reservations{}.when(c)).command);
+  const auto e = only<reservation_created>(reservations{}.with(was_paid).when(c));
+  CHECK((pay.price == 1'890'000 && pay.product_name == "Crema Fold"));
+  CHECK((e.price == 1'890'000 && e.product_name == "Crema Fold"));
+  for (const auto id : {std::optional<std::int64_t>(99), std::optional<std::int64_t>()}) {
+    c.product_id = id;
+    CHECK(invalid(reservations{}.when(c), "productId"));
+  }
+  c.product_id = 1;
+  c.status = "delivered";
+  CHECK(invalid(reservations{}.when(c), "status"));
+}
+
+TEST_CASE("preorder: given the day of delivery has come, then the shop cancels the reservation, and not its customer") {
+  const cancel_reservation by_customer{"[customer]"};
+  const auto past = reservations::of(was_created);
+  CHECK(past.at({three_weeks_on.ms - 1}).when(by_customer).ok());
+  CHECK(conflicts(past.at(three_weeks_on).when(by_customer)));
+  CHECK(past.at(three_weeks_on).when(cancel_reservation{}).ok());
+}
+
 }  // namespace crema::preorder::rules_test

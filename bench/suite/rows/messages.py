@@ -30,6 +30,7 @@ def measure_once(bench, cluster, number):
     crema.nothing_under_way(sender)
     handled_s = time.monotonic() - began
     expected = NOTIFICATIONS_OF_A_BOOKING * crema.total(sender, "books")
+    crema.wait_until(lambda: crema.total(sender, "notifications") >= expected, 60, "all notifications are listed")
     if (told := crema.total(sender, "notifications")) != expected:
         raise MeasuredWrongly(f"{told} notifications instead of {expected}")
     bench.progress(f"messages: {waiting} in round {number} of {bench.rounds}")

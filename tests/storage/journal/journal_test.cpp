@@ -278,6 +278,31 @@ TEST_CASE("queries: a page counts from the oldest or the newest and knows the to
   CHECK(ids(*list(newest)) == id_list{4, 3});
 }
 
+TEST_CASE("queries: given rows that were numbered in different shards, then oldest and newest go by their times") {
+  const auto disk = five_cups();
+  const auto& r = *cup_context().resource;
+  {
+    const auto tx = disk->write();
+    std::int64_t ms = 0;
+    for (const auto id : id_list{4, 1, 5, 3, 2}) {
+      const auto row = read_row(*tx, *r.row, {false, cups}, id)->row;
+      tx->put(table::state, row_key({false, cups}, id), encode_row({1, 1, {++ms}}, row));
+    }
+    tx->commit();
+  }
+  const auto now = disk->read();
+  auto q = page_of(0, 2);
+  const auto read = [&] {
+    return std::pair(ids(*list_rows(*now, r, {false, cups}, q, 0)),
+                     ids(*find_rows(*now, r, {false, cups}, r.finders[0], {std::string_view("020")}, q, 0)));
+  };
+  CHECK(read() == std::pair(id_list{4, 1}, id_list{4, 5}));
+  q.sort = {{{}, true, true}};
+  CHECK(read() == std::pair(id_list{2, 3}, id_list{3, 5}));
+  q.sort = {{{}, true}};
+  CHECK(read() == std::pair(id_list{5, 4}, id_list{5, 4}));
+}
+
 TEST_CASE("queries: all rows are read page after page, from a number on") {
   const auto disk = five_cups();
   const auto now = disk->read();

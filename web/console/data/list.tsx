@@ -97,7 +97,7 @@ const ROW_PX = 36; // as data.css has it
 const AHEAD = 8; // rows that are drawn beyond what is seen
 const LISTED_MOST = 400_000; // browsers draw no higher element
 const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
-const NEWEST_FIRST = "id,desc";
+const NEWEST_FIRST = "created,desc";
 
 const widths = { text: 11, phone: 9, number: 7, date: 8, time: 9, choice: 10, yesNo: 5 };
 

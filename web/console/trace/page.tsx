@@ -73,7 +73,7 @@ async function findAll({ collections }: Declaration, wanted: string, signal: Abo
     );
     const path = `/${collection.name}`;
     const asked = finders.map(({ name, fields }) =>
-      read(`${path}/search/${name}?${fields[0]?.name}=${value}&size=${SHOWN}&sort=id,desc`, signal).then(
+      read(`${path}/search/${name}?${fields[0]?.name}=${value}&size=${SHOWN}&sort=created,desc`, signal).then(
         rowsOf<AnyRow>,
       ),
     );

@@ -1,0 +1,19 @@
+// What the shop sells. A customer's reservation takes its name and price from here. pages/reserve.tsx shows the same list.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace crema::preorder {
+
+struct phone {
+  std::int64_t id = 0;
+  std::string_view name;
+  std::int64_t price = 0;
+};
+
+inline constexpr std::array phones{phone{1, "Crema One", 790'000}, phone{2, "Crema One Plus", 1'090'000},
+                                   phone{3, "Crema Fold", 1'890'000}};
+
+}  // namespace crema::preorder
