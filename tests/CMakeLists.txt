@@ -99,6 +99,8 @@ add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --node
 add_test(NAME "simulation: 300 seeds of shards on more nodes than replicas" COMMAND crema-sim --nodes 5 --shards 3 --seeds 300)
 set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters"
   "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 600)
+add_test(NAME "simulation: 300 systems beside their restored twins" COMMAND sim_tests "restored: *")
+set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60 TIMEOUT 600)
 add_test(NAME "simulation: two processes come to the same hashes"
          COMMAND bash -c [=[diff <("$0" --seeds 50 --verbose | head -n 50) <("$0" --seeds 50 --verbose | head -n 50)]=] $<TARGET_FILE:crema-sim>)
 

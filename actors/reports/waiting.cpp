@@ -229,6 +229,17 @@ json outbox_report(const services& shared, const storage::snapshot& now, std::op
 
 // ---- dead letters
 
+namespace {
+
+// A restore into other shards may part two requests with one key. The key goes with the later one.
+bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
+  const auto& context = shared.system.contexts[letter.message.to.context];
+  if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.home_of) return false;
+  return shared.homes->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
+}
+
+}  // namespace
+
 // Sent again, a request or an ask may do what its caller has had done since, by asking again.
 std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
   if (letter.was == storage::letter_kind::message) return std::nullopt;
@@ -237,6 +248,7 @@ std::optional<std::string> why_given_up(const services& shared, std::uint64_t id
   const auto now = shared.store.read();
   if (shared.forgets_key(letter.at, id) || storage::key_may_be_forgotten(*now, id, letter.at))
     return "its Idempotency-Key is older than runtime.idempotencyHours, so nobody knows whether its caller has asked again.";
+  if (has_lost_its_key(shared, letter)) return "its caller has asked again under its Idempotency-Key, in another shard.";
   try {
     if (now->get(storage::table::idempotency, stored_key(*letter.idempotency))) return key_answered;
   } catch (const std::exception& e) { return std::string("what was answered under its Idempotency-Key cannot be read: ") + e.what(); }

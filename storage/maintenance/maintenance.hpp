@@ -117,6 +117,7 @@ struct restore_report {
   timestamp last_time;                              ///< of its record
   std::map<std::string, std::uint64_t> records_of;  ///< by context
   std::size_t respelled = 0;                        ///< spellings of phone numbers that were rewritten
+  std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay so
   std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each
 };
 

@@ -22,6 +22,11 @@ bool has_no_subject(const journal_record& r) noexcept { return r.subject.id == 0
 
 bool is_notification(const outbox_ref& r) noexcept { return r.where.partition == notification_partition; }
 
+const stored_message* timer_in(const journal_record& r) noexcept {
+  const auto at = std::ranges::find_if(r.messages, [](const stored_message& m) { return m.due_ms > 0; });
+  return at == r.messages.end() ? nullptr : &*at;
+}
+
 bool says_nothing(const journal_record& r) noexcept {
   return r.events.empty() && r.messages.empty() && r.consumed.empty() && r.confirmed.empty() && r.fired.empty() && !r.held &&
          !r.idempotency && !r.dead_lettered && r.dead_letters_removed.empty();
@@ -178,7 +183,7 @@ class divided_shards {
     note here;
     if (!has_no_subject(r)) {
       here = {static_cast<std::uint8_t>(home_of(r)), partition_of(r.subject, partitions_, shards_)};
-      if (!r.events.empty()) remember(r.subject, here.home);
+      if (!r.events.empty() || (timer_in(r) != nullptr && r.subject.key.empty())) remember(r.subject, here.home);
       remember_key(r, here.home);
     } else if (r.dead_lettered) {  // a notification
       here.home = notes_[r.consumed.front().id.sequence].home;
@@ -251,8 +256,16 @@ class divided_shards {
     if (!r.confirmed.empty()) return notes_[r.confirmed.front().id.sequence].home;
     const auto by_number = shard_of(r.subject.id, shards_);
     if (r.dead_lettered) return home_of(r.dead_lettered->message, by_number);  // it is replayed in its own shard
+    if (const auto* const timer = timer_in(r); timer != nullptr && !r.subject.key.empty()) return home_by_key(*timer);
     if (const auto beside = family_home(r.subject)) return *beside;
     return r.correlation == r.subject ? by_number : known_home(r.correlation).value_or(by_number);
+  }
+
+  // Of an aggregate that has a timer and no events. A timer fires in its own shard.
+  shard_id home_by_key(const stored_message& timer) const {
+    const auto& context = system_.contexts[timer.to.context];
+    const auto placed = context.home_of ? context.home_of(timer.payload) : std::nullopt;
+    return shard_of(placed.value_or(crema::home_of(timer.to.key)), shards_);
   }
 
   // Of its receiver.

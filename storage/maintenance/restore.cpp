@@ -4,7 +4,6 @@
 #include <limits>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -328,18 +327,6 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
   return highest;
 }
 
-// What follows the prefix, of the keys of `meta` in all shards.
-std::set<std::string> names_under(const data_source& from, std::string_view prefix) {
-  std::set<std::string> names;
-  for (const auto* const s : from) {
-    const auto now = s->read();
-    const auto at = now->open(table::meta);
-    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
-      names.emplace(at->key().substr(prefix.size()));
-  }
-  return names;
-}
-
 // Those that some shards have, and merged_log leaves out.
 std::uint64_t events_behind_cut(const data_source& from) {
   const auto end = merged_log(from).end_offset() / from.size();
@@ -388,13 +375,16 @@ class conversion {
       read(doing, true, give);
     }
     report_.respelled = spellings_.spellings();
+    for (const auto& c : system_.contexts)
+      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c.name)).has_value(); }))
+        report_.stopped.push_back(c.name);
     list_lost_events();
-    list_lost_names();
-    list_lost_notes();
+    list_other_losses();
     return report_;
   }
 
-  /// What does not follow from the records: where old numbers live, that none is allocated twice, and the offsets of consumer groups.
+  /// After run(). What does not follow from the records: where old numbers live, that none is allocated twice, which contexts are
+  /// stopped, and the offsets of consumer groups.
   void write_notes(store& to, shard_id shard) const {
     const auto tx = to.write();
     if (change_.moves())
@@ -408,6 +398,7 @@ class conversion {
       if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, key) : 0); allocated > own)
         tx->put(table::meta, key, number_key(allocated));
     }
+    for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(context), "1");
     if (shard == 0) groups_->write(*tx);
     tx->commit();
   }
@@ -446,23 +437,17 @@ class conversion {
     }
   }
 
-  void list_lost_names() {
+  void list_other_losses() {
     auto& all = report_.not_kept;
-    all.emplace_back("the history: a reader that keeps its own place in the events has to begin again");
+    all.emplace_back("the history: members of groups join again, and a reader that keeps its own place has to begin again");
+    for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
+    if (highest_number(from_, forgotten_key()) > 0)
+      all.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
     if (!change_.moves()) return;
     for (const auto& v : system_.views)
       if (highest_number(from_, view_number_key(v.index)) > 0) all.push_back("the numbers of the rows of /" + v.resource.collection);
     if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
-  }
-
-  void list_lost_notes() {
-    auto& all = report_.not_kept;
-    for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
-    for (const auto& group : names_under(from_, std::string(feed_notes_prefix) + "members/"))
-      all.push_back("the members of group '" + group + "': they join again");
-    for (const auto& context : names_under(from_, "stopped:")) all.push_back("that context '" + context + "' is stopped: it runs");
-    if (highest_number(from_, forgotten_key()) > 0)
-      all.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
+    if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");
   }
 
   const data_source& from_;

@@ -46,12 +46,10 @@ shard_set::shard_set(const fs::path& directory) {
   std::ifstream in(directory / manifest_file_name);
   for (std::string line; std::getline(in, line);) manifest_.push_back(line);
   directories_ = require_shards(directory, manifest_.size());
-  if (std::ranges::all_of(directories_, has_log))
-    manifest_.clear();  // a backup that a node has served has gone on since
-  else if (lacks_manifest(directory))
+  if (lacks_manifest(directory))
     refuse_format(directory.string() + " is not complete: its manifest is missing" + copy_again +
                   ". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest");
-  else if (!manifest_.empty() && manifest_.size() < directories_.size())
+  if (!manifest_.empty() && manifest_.size() < directories_.size())
     refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
   has_shard_directories_ = !directories_.empty();
   if (!has_shard_directories_) directories_ = {directory};

@@ -472,9 +472,10 @@ std::string to_json(const verify_report& report) {
 
 std::string to_text(const restore_report& report) {
   std::string out = std::to_string(report.records) + " records";
-  if (report.records == 0) return out + "\n";
-  out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time) + "\n";
+  if (report.records > 0) out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time);
+  out += "\n";
   for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
+  for (const auto& context : report.stopped) out.append("stays stopped: ").append(context).append("; see: crema context start\n");
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   return out;
 }

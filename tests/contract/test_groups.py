@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from cluster import Cluster
+from cluster import Cluster, back_up, leader_of_three_shards
 from crema import all_events, nothing_under_way, place, run, wait_until
 
 
@@ -132,3 +132,16 @@ def test_a_restore_keeps_the_places_of_groups(make_node):
         assert done.returncode == 0, done.stderr
         assert acknowledge(restored.start(), "billing", receipt) == 410
         assert ids(read_to_the_end(restored, "billing")) == expected
+
+
+def test_a_group_goes_on_at_the_same_events_in_another_number_of_shards(make_node, tmp_path):
+    with leader_of_three_shards(tmp_path / "three", {}) as node:
+        for n in range(12):
+            place(node, f"010{n:08}")
+        assert len(read_to_the_end(node, "billing")) == 12
+        unread = sorted(place(node, f"010{n:08}") for n in range(6))
+        back_up(node, tmp_path / "backup")
+    restored = make_node(started=False)
+    planned, done = (run("restore", tmp_path / "backup", "--data", restored.data, "--shards", 1, *more) for more in (["--dry-run"], []))
+    assert "not kept: the history" in done.stdout and planned.stdout.splitlines()[1:] == done.stdout.splitlines()[1:]
+    assert ids(read_to_the_end(restored.start(), "billing")) == unread

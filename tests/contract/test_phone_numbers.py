@@ -74,7 +74,7 @@ def test_a_restore_makes_one_customer_of_them(before, make_node, tmp_path, shard
     assert "rewritten: 3 spellings" in restore(tmp_path / "old", tmp_path / "new", "--shards", shards[1], "--set", "shop.country=KR")
     node = make_node(started=False)
     restore(tmp_path / "new", node.data, "--shards", 1)
-    node.start()
+    node.start().context("sale").start()
     wait_until(lambda: sums(node) == [(HERS, 3000), (OTHERS, 1000), ("abc", 1000)], what="one sale of hers")
     assert set_status(node, "/orders/1", "OrderCanceled").ok
     place(node, SPELLINGS[3], amt=5)

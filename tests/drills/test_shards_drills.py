@@ -101,10 +101,11 @@ def test_data_that_lack_a_shard_are_refused(tmp_path):
     shutil.copy(later / "shard-1" / "data.mdb", backup / "shard-1")
     for directory in (later, node.data):
         shutil.rmtree(directory / "shard-2")
-    for directory, why in [(backup, "shard-1 is of another backup"), (later, "shard-2 is missing"), (node.data, "shard-2 is missing")]:
+    for directory, why in [(backup, "shard-1 is of another backup"), (later, "shard-2 is missing")]:
         refuses(why, "verify", "--data", directory)
         refuses(why, "restore", directory, "--data", tmp_path / "restored")
     assert not (tmp_path / "restored").exists()
+    refuses("shard-2 is missing", "verify", "--data", node.data)
     refuses("shard-2 is missing", "cluster", "recover", "--data", node.data, "--yes")
     refuses("lacks shard-2", "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
             "--set", "cluster.tls=false", "--set", "cluster.shards=3")

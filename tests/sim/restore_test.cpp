@@ -70,7 +70,10 @@ class running_system {
       homes_.learn(0, [&](shard_id shard) { return storage::homes::list_old(*disks_[shard]->read(), system().contexts.size()); });
     if (count() > 1) sharded_.emplace(cluster::sharded_door::parts{doors, settings.sort_rows_max, settings.seed, &homes_});
     transport_.emplace(door(), nodes_.front().clock(), settings.seed);
-    for (const auto& c : system().contexts) switch_context(c.name, true);
+    for (const auto& c : system().contexts) {
+      if (std::ranges::any_of(nodes_, [&](auto& n) -> bool { return n.shared().contexts[c.index].stopped; })) found_stopped.insert(c.name);
+      switch_context(c.name, true);
+    }
     advance(milliseconds(500));
   }
 
@@ -165,6 +168,7 @@ class running_system {
 
   const std::shared_ptr<testing::recording_sink> sink = std::make_shared<testing::recording_sink>();
   milliseconds worked{0};
+  std::set<std::string> found_stopped;  ///< contexts, at its start
 
  private:
   shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
@@ -222,9 +226,19 @@ class running_system {
   std::optional<transport> transport_;
 };
 
+actors::runtime_settings settings_for(const story& s) {
+  actors::runtime_settings settings;
+  settings.faults_enabled = true;
+  settings.poison_attempts = 1;
+  settings.restart_intensity = 1000;
+  settings.backoff_max = settings.undo_retry_max = settings.notify_retry_max = milliseconds(200);
+  for (const auto& setting : s.declare().settings) settings.system[setting.name] = setting.default_value;
+  return settings;
+}
+
 // What the restores of a test had to carry over.
 struct carried {
-  std::size_t waiting = 0, dead_letters = 0, notifications = 0, keys = 0;
+  std::size_t waiting = 0, dead_letters = 0, notifications = 0, keys = 0, stopped = 0;
 };
 
 class twins {
@@ -232,11 +246,6 @@ class twins {
   twins(story s, std::uint64_t seed, carried& out) : story_(std::move(s)), random_(seed), out_(out) {
     settings_.seed = seed;
     settings_.partitions = static_cast<std::uint16_t>(1 + random_.below(2));
-    settings_.faults_enabled = true;
-    settings_.poison_attempts = 1;
-    settings_.restart_intensity = 1000;
-    settings_.backoff_max = settings_.undo_retry_max = settings_.notify_retry_max = milliseconds(200);
-    for (const auto& setting : story_.declare().settings) settings_.system[setting.name] = setting.default_value;
     story_.furnish(settings_.system, random_);
     restored_ = start(empty_disks(1));
     for (const auto& w : story_.opening) ask_at_rest(w);
@@ -316,6 +325,8 @@ class twins {
                      quiet);
     original_ = start(std::move(data));
     restored_ = start(std::move(made));
+    REQUIRE(restored_->found_stopped == original_->found_stopped);
+    out_.stopped += original_->found_stopped.size();
     known_to_original_ = known_;
   }
 
@@ -379,7 +390,7 @@ class twins {
   const story story_;
   chance random_;
   carried& out_;
-  actors::runtime_settings settings_;
+  actors::runtime_settings settings_ = settings_for(story_);
   milliseconds age_{0};
   knowledge known_, known_to_original_;
   std::vector<request> requests_;
@@ -391,7 +402,7 @@ class twins {
 
 TEST_CASE(
     "restored: given a system in the middle of its work, when it is restored into any number of shards, then it behaves as its twin") {
-  const auto seeds = testing::seeds(12);
+  const auto seeds = testing::seeds(4);
   carried all;
   for (const auto& s : all_stories())
     for (auto seed = seeds.first; seed <= seeds.second; ++seed) {
@@ -401,7 +412,30 @@ TEST_CASE(
         both.run_round();
       }
     }
-  CHECK(std::min({all.waiting, all.dead_letters, all.notifications, all.keys}) > 0);
+  CHECK(std::min({all.waiting, all.dead_letters, all.notifications, all.keys, all.stopped}) > 0);
+}
+
+TEST_CASE("restored: given a dead request that its caller has repeated, when they come into different shards, then it is not replayed") {
+  const auto hotel = story_of("hotel");
+  const auto start = [&](disks data) {
+    return std::make_unique<running_system>(hotel, settings_for(hotel), std::move(data), milliseconds(0), false);
+  };
+  const auto new_room = bytes_of(hotel.opening.front(), 1);
+  auto system = start(empty_disks(1));
+  system->let_throw("room");
+  system->send(new_room);
+  system->advance(milliseconds(500));
+  system = start(system->stop());
+  REQUIRE(location_of(system->ask(new_room)) == "/rooms/2");
+
+  const auto one = system->stop();
+  auto two = empty_disks(2);
+  storage::restore(storage::data_source(one), storage::data_target(two), system->system(), 1, {}, quiet);
+  system = start(std::move(two));
+  const auto outcomes = system->replay_dead_letters();
+  REQUIRE(outcomes.size() == 1);
+  CHECK(outcomes.front().ends_with(" is refused"));
+  CHECK(system->totals().at("rooms") == 1);
 }
 
 }  // namespace crema::sim::restore_test

@@ -126,7 +126,7 @@ TEST_CASE("group offsets: given a restore up to an event, then a group goes on w
 TEST_CASE("group offsets: given a backup whose shards have not come equally far, then a group keeps its place, and the rest is listed") {
   const auto three = restored(with_events(), 3);
   commit(three, of_cups, 0);
-  put_note(*three[1], std::string(next_sequence_key()), number_key(118));  // before the last cup
+  put_note(*three[0], std::string(next_sequence_key()), number_key(118));  // before the last cup, which is in shard 1
   restore_report report;
   CHECK(unread(restored(three, 3, {}, &report), of_cups).empty());
   CHECK_THAT(to_text(report), Catch::Contains(" events that were recorded after the last moment that all shards have"));
@@ -134,17 +134,32 @@ TEST_CASE("group offsets: given a backup whose shards have not come equally far,
 
 TEST_CASE("restore: what is not kept is listed") {
   const auto data = with_events();
-  put_note(*data.front(), "stopped:cup", "1");
-  put_note(*data.front(), "feed/members/billing", "1");
+  put_note(*data.front(), forgotten_key(), number_key(1));
   put_note(*data.front(), view_number_key(lines), number_key(80));
   put_note(*data.front(), note, feed::encode_offsets({{{"small.saucer", 0}, {1, {}}}}));
   restore_report report;
-  restored(data, 2, {}, &report);
+  const auto two = restored(data, 2, {}, &report);
   CHECK(report.not_kept ==
-        std::vector<std::string>{"the history: a reader that keeps its own place in the events has to begin again",
-                                 "the numbers of the rows of /lines",
+        std::vector<std::string>{"the history: members of groups join again, and a reader that keeps its own place has to begin again",
                                  "the offsets of group 'billing' in small.saucer: this system has no such topic or partition",
-                                 "the members of group 'billing': they join again", "that context 'cup' is stopped: it runs"});
+                                 "the age of idempotency keys: expired ones count again for runtime.idempotencyHours",
+                                 "the numbers of the rows of /lines"});
+  restored(two, 1, {}, &report);
+  CHECK_THAT(to_text(report), Catch::Contains("not kept: the order of existing rows"));
+}
+
+TEST_CASE("restore: given a stopped context, then it is stopped in every shard, and the report says so") {
+  auto data = with_events();
+  put_note(*data.front(), stopped_key("cup"), "1");
+  for (const auto count : {1U, 3U, 2U}) {
+    restore_report report;
+    data = restored(data, count, {}, &report);
+    CHECK_THAT(to_text(report), Catch::Contains("stays stopped: cup;"));
+    for (const auto& s : data) {
+      CHECK(s->read()->get(table::meta, stopped_key("cup")));
+      CHECK_FALSE(s->read()->get(table::meta, stopped_key("tally")));
+    }
+  }
 }
 
 }  // namespace crema::group_offsets_test

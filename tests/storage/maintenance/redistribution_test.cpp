@@ -142,6 +142,30 @@ TEST_CASE("redistribution: who has learnt the old numbers finds them without rea
     }
 }
 
+TEST_CASE("redistribution: given aggregates that have a timer and no events, then each timer is where its aggregate is looked for") {
+  auto one = some_stores(1);
+  hand h(*one.front());
+  const auto first = h.write(hand::step(cups, 1, {made("010", 1)}));
+  for (const address& a : {address{cups, 2, {}}, address{tallies, 0, "may"}, address{tallies, 0, "june"}, address{tallies, 0, "july"}}) {
+    auto r = hand::step(a.context, a.id, {}, a.key);
+    r.correlation = first->subject;
+    auto& timer = r.messages.emplace_back(message_to(a.id, 1, 99000));
+    timer.to = timer.from = a;
+    timer.ref.where = {a.context, r.partition};
+    h.write(std::move(r));
+  }
+  h.flush();
+  const auto three = moved(one, 3);
+  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system().contexts.size());
+  std::size_t timers = 0;
+  for (merged_log log{data_source(three)}; const auto next = log.next();)
+    for (const auto& m : decode_body(next->raw.sequence, next->raw.partition, next->raw.body, the_system().catalog()).messages) {
+      CHECK(next->shard == (m.to.key.empty() ? all.of(cups, m.to.id) : shard_of(home_of(m.to.key), 3)));
+      ++timers;
+    }
+  CHECK(timers == 4);
+}
+
 TEST_CASE("redistribution: given some of the shards, then a restore is refused") {
   auto three = moved(with_cups(), 3);
   three.pop_back();
