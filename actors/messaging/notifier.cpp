@@ -19,6 +19,7 @@
 #include "behaviors/core/text.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -415,7 +416,7 @@ class notifier : public base_actor {
     text_appender name(out.id);
     const auto restored_from = l.message->first_history;
     name.append(shared_.system.name).append("-");
-    name.append(restored_from != 0 ? to_hex(storage::number_key(restored_from)) : shared_.history).append("-");
+    name.append(restored_from != 0 ? to_hex(storage::number_key(restored_from)) : histories_.of(id.sequence)).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
     in_flight_.emplace(number, std::move(l));
     sink_->deliver(std::move(out), [to = home_, number](delivery_report r) { to->tell({number, std::move(r)}); });
@@ -522,6 +523,7 @@ class notifier : public base_actor {
   }
 
   services& shared_;
+  const storage::history_list histories_{shared_.store};
   const context_declaration& context_;
   const fence guard_;
   std::shared_ptr<notification_sink> sink_;

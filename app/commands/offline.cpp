@@ -81,6 +81,15 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   return all;
 }
 
+void begin_history_in(storage::store& data, const system_declaration& system) {
+  if (!storage::find_history(data)) return;
+  storage::check_whole(data, system);
+  const auto tx = data.write();
+  storage::begin_history(*tx, process::random_number());
+  tx->commit();
+  std::cerr << "The events have a new history, as offsets and numbers may be given out again.\n";
+}
+
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, const system_declaration& system, bool yes) {
   options.state.read_only = !yes;
@@ -95,13 +104,7 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
   }
   storage::accept_loss(*state, log, *loss, directory / "log.lost");
   state.reset();
-  const auto kept = storage::open_node_store(directory, options);
-  if (!kept->read()->get(storage::table::meta, "history")) return true;  // nothing is left: the next start begins one
-  storage::check_whole(*kept, system);
-  const auto tx = kept->write();
-  storage::begin_history(*tx, process::random_number());
-  tx->commit();
-  std::cerr << "The events have a new history, as lost offsets and numbers are given out again.\n";
+  begin_history_in(*storage::open_node_store(directory, options), system);
   return true;
 }
 
@@ -128,6 +131,8 @@ int verify_shard(const cli::verify_options& options, const storage::shard_set& a
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
   check_place(all, shard, *store);
+  // Once it is changed, a node cannot tell that it was a backup. One of several shards is never served.
+  if (options.rebuild_views && !all.has_shard_directories() && storage::is_backup(*store->read())) begin_history_in(*store, system);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system) : storage::verify(*store, system));
 }
 

@@ -24,6 +24,7 @@
 #include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 
 namespace crema::commands {
@@ -100,6 +101,10 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
 std::filesystem::path directory_of(const config::node_settings& s, const std::string& scope) {
   auto directory = std::filesystem::path(s.data_directory) / scope;
   const auto shards = s.cluster.node.empty() ? 1 : s.cluster.shards;
+  // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
+  if (std::filesystem::exists(directory / storage::manifest_file_name))
+    throw config::config_error(directory.string() + " is a backup of several shards; make a data directory of it with 'crema restore " +
+                               directory.string() + " --data NEW'");
   const bool has_more = storage::shards_in(directory) > (shards > 1 ? shards : 0);
   if (has_more || (shards > 1 && std::filesystem::exists(directory / storage::data_file_name)))
     throw config::config_error(directory.string() + " has data in " + (has_more ? "more" : "fewer") + " shards than " +

@@ -16,6 +16,7 @@
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/queries.hpp"
@@ -110,12 +111,12 @@ void check_source(const data_source& from, const system_declaration& system) {
 }
 
 // A receiver knows a repeated notification by its id, so that must not change with the history. False: the record has none to be noted.
-bool keep_notification_ids(journal_record& r, std::uint64_t history) {
+bool keep_notification_ids(journal_record& r, const history_list& histories) {
   bool changed = false;
   const auto keep = [&](stored_message& m) {
     if (m.ref.where.partition != notification_partition || m.first_history != 0) return;
     m.first_id = m.known_as();
-    m.first_history = history;
+    m.first_history = std::stoull(histories.of(m.first_id.sequence), nullptr, 16);
     changed = true;
   };
   for (auto& m : r.messages) keep(m);
@@ -353,7 +354,7 @@ class conversion {
     if (forgets != nullptr || !system.formats.country.empty()) survey();
     change_ = {static_cast<shard_id>(from.size()), shards, spellings_.spellings() > 0};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
-    for (const auto* const s : from) histories_.push_back(std::stoull(history_of(*s), nullptr, 16));
+    for (const auto* const s : from) histories_.emplace_back(*s);
   }
 
   /// Once. `doing` is what the progress of the last pass is called.
@@ -458,7 +459,7 @@ class conversion {
   respelling spellings_;
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
-  std::vector<std::uint64_t> histories_;  // by shard
+  std::vector<history_list> histories_;  // by shard
   old_homes homes_;
   std::size_t dead_letters_ = 0;
   restore_report report_;

@@ -42,8 +42,8 @@ bool is_empty(const snapshot& s);
 /// Partitions of an existing directory; throws storage_error (format) where there is no crema data.
 std::uint16_t partitions_of(const store& s);
 
-/// The id of an existing directory's history, 16 hexadecimal digits: made with the directory, and anew by every restore, so that offsets
-/// of two histories can be told apart. Throws storage_error (format) where there is none.
+/// The id of an existing directory's history, 16 hexadecimal digits: made with the directory, and anew whenever records are lost, so that
+/// offsets of two histories can be told apart. Throws storage_error (format) where there is none.
 std::string history_of(const store& s);
 /// The same, or nothing: where no node has ever worked on the data.
 std::optional<std::string> find_history(const store& s);

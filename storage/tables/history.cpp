@@ -1,22 +1,34 @@
 #include "storage/tables/history.hpp"
 
 #include <limits>
-#include <string>
+#include <optional>
 #include <vector>
 
 #include "behaviors/core/feed_source.hpp"
 #include "behaviors/core/text.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/logged/logged_store.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 
+namespace {
+
+constexpr std::string_view ended_history_prefix = "history/";
+
+}  // namespace
+
 bool is_backup(const snapshot& s) {
   const auto place = read_place(s);
-  return place && place->copy_of != 0 && s.get(table::meta, "history");
+  return place && place->copy_of != 0;
 }
 
 void begin_history(transaction& tx, std::uint64_t id) {
+  const std::optional<std::string> before(tx.get(table::meta, "history"));
+  if (!before) return;
+  const auto ended = std::string(ended_history_prefix) + number_key(next_sequence(tx));
+  if (!tx.get(table::meta, ended)) tx.put(table::meta, ended, *before);  // else that history has no record
   const auto kept = std::string(feed_notes_prefix) + group_offsets_prefix;
   std::vector<std::string> dropped;
   {
@@ -28,9 +40,16 @@ void begin_history(transaction& tx, std::uint64_t id) {
   tx.put(table::meta, "history", to_hex(number_key(id)));
 }
 
+history_list::history_list(const store& s) : by_end_{{std::numeric_limits<std::uint64_t>::max(), history_of(s)}} {
+  const auto now = s.read();
+  const auto at = now->open(table::meta);
+  for (bool there = at->seek(ended_history_prefix); there && at->key().starts_with(ended_history_prefix); there = at->next())
+    by_end_.emplace(tail_number(at->key()), at->value());
+}
+
 void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::size_t contexts) {
   for (shard_id from = 0; from < next_sequences.size(); ++from)
-    for (std::uint16_t context = 0; context < contexts; ++context)
+    for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context)
       if (const auto next = next_sequences[from]; read_arrivals(tx, from, context).sequence >= next)
         tx.put(table::meta, arrivals_key(from, context), arrivals_value({next - 1, std::numeric_limits<std::uint32_t>::max()}));
 }

@@ -1,20 +1,36 @@
-// Changes to a shard that has lost its latest records, and will give their sequences to others. The caller commits.
+// A shard that has lost its latest records gives their sequences to others. So it begins a new history (ADR 89). The caller commits.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <span>
+#include <string>
 
 #include "storage/store.hpp"
 
 namespace crema::storage {
 
-/// A backup of data that have a history, on which no node has run yet. Its original may have gone on.
+/// A backup on which no node has run yet. Its original may have gone on.
 bool is_backup(const snapshot& s);
 
 /// Gives the data the history `id`, which is random. Of the event feed's notes it keeps what a restore keeps: so the members of consumer
-/// groups join again, and go on at their committed offsets instead of those in their memory.
+/// groups join again, and go on at their committed offsets instead of those in their memory. Does nothing to data without a history: they
+/// get one at their first start.
 void begin_history(transaction& tx, std::uint64_t id);
+
+/// The histories in which the records of a shard were written. A notification's id names that of its record, so it stays the same.
+class history_list {
+ public:
+  /// Throws storage_error (format) where the data name no history.
+  explicit history_list(const store& s);
+
+  /// 16 hexadecimal digits. `sequence` may also be of a record that is written later.
+  const std::string& of(std::uint64_t sequence) const { return by_end_.upper_bound(sequence)->second; }
+
+ private:
+  std::map<std::uint64_t, std::string> by_end_;  // the first sequence that is not of it
+};
 
 /// A shard drops a message whose id is not above the last one that arrived from its sender. This lowers that mark to the end of each
 /// sender's journal. `next_sequences`: by shard.

@@ -8,6 +8,7 @@
 #include "behaviors/cafeteria/sale.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/history.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::cafeteria_node_test {
@@ -326,6 +327,28 @@ TEST_CASE("node: given a failing notification, when time passes, then it is trie
   n.advance(milliseconds(3000));
   REQUIRE(n.sink->delivered.size() == 1);
   CHECK(n.rows_in(storage::table::outbox) == 0);
+}
+
+TEST_CASE("node: given a waiting notification, when a new history begins, then it keeps its id, and a later one names the new history") {
+  const std::shared_ptr<storage::store> disk = storage::make_memory_store();
+  stepped_node n(crema::cafeteria::cafeteria(), {}, disk);
+  n.sink->failures_left = 1;
+  n.run_until_idle();
+  (void)n.ask("order", {}, coffee());
+  REQUIRE(n.sink->tries.size() == 1);
+  const auto id = n.sink->tries.begin()->first;
+  n.stop();
+  {
+    const auto tx = disk->write();
+    storage::begin_history(*tx, 0xfeed);
+    tx->commit();
+  }
+  n.start();
+  n.advance(milliseconds(3000));
+  (void)n.ask("order", {}, coffee());
+  REQUIRE(n.sink->delivered.size() == 2);
+  CHECK(n.sink->delivered[0].id == id);
+  CHECK(n.sink->delivered[1].id.starts_with("cafeteria-000000000000feed-"));
 }
 
 TEST_CASE("node: given a stopped customercenter, when orders come, then views and notifications are complete after its start") {

@@ -3,6 +3,8 @@
 import json
 import shutil
 
+import pytest
+
 from cluster import Cluster, an_order_in_each_shard, back_up
 from crema import nothing_under_way, place, run, set_status, wait_until
 
@@ -24,12 +26,14 @@ def read_as_a_group(node):
     return sorted(phones)
 
 
-def test_a_backup_that_is_served_has_a_history_of_its_own(make_node):
+@pytest.mark.parametrize("rebuilt", [False, True])
+def test_a_backup_that_is_served_has_a_history_of_its_own(make_node, rebuilt):
     node, copy = make_node(), make_node(started=False)
     path = f"/orders/{place(node)}"
     nothing_under_way(node)
     back_up(node, copy.data)
     before, tag = end_of(node), node.get(path).headers["ETag"]
+    assert not rebuilt or run("verify", "--rebuild-views", "--data", copy.data).returncode == 0
     copy.start()
     assert_is_lost(copy, before)
     assert set_status(copy, path, "OrderCanceled", headers={"If-Match": tag}).status_code == 412
@@ -74,3 +78,14 @@ def test_a_cluster_that_begins_with_a_backup_has_a_history_of_its_own(make_node,
     del founder.settings["cluster.join"]
     back_up(original, founder.data)
     assert_is_lost(founder.start(), end_of(original))
+
+
+def test_a_backup_of_several_shards_is_not_served(tmp_path, request):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 2}, names=["n1"])
+    request.addfinalizer(cluster.end)
+    node = cluster.nodes["n1"].start()
+    back_up(node, tmp_path / "backup")
+    node.stop()
+    settings = [word for name, value in node.settings.items() if name.startswith("cluster.") for word in ("--set", f"{name}={value}")]
+    refused = run("serve", "--data", tmp_path / "backup", *settings)
+    assert refused.returncode != 0 and "is a backup of several shards" in refused.stderr, refused.stderr

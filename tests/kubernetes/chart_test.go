@@ -4,6 +4,8 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,7 +13,9 @@ import (
 	"time"
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
+	"helm.sh/helm/v3/pkg/chart"
 	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/engine"
 	"helm.sh/helm/v3/pkg/lint"
 	"helm.sh/helm/v3/pkg/lint/support"
 	apps "k8s.io/api/apps/v1"
@@ -25,6 +29,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/yaml"
+	"k8s.io/client-go/rest"
 )
 
 var examples = []string{"node", "cluster", "everything"}
@@ -302,6 +307,32 @@ func TestPodsAreRestricted(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Helm 4 refuses an upgrade that changes the autoscaler's number.
+func TestAnUpgradeKeepsOnlyTheAutoscalersNumberOfPods(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		io.WriteString(w, map[string]string{
+			"/apis/apps/v1": `{"resources": [{"name": "statefulsets", "kind": "StatefulSet", "namespaced": true}]}`,
+			"/apis/apps/v1/namespaces/default/statefulsets/shop": `{"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": 5}}`,
+		}[r.URL.Path])
+	}))
+	defer server.Close()
+	upgrade := func(c *chart.Chart, v chartutil.Values) (map[string]string, error) {
+		return engine.RenderWithClient(c, v, &rest.Config{Host: server.URL})
+	}
+	withExtraNode := valuesOf(t, "cluster")
+	withExtraNode["extraNodes"] = 1
+	for pods, values := range map[int32]map[string]interface{}{3: valuesOf(t, "cluster"), 4: withExtraNode, 5: valuesOf(t, "everything")} {
+		texts, err := renderBy(upgrade, "shop", values)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := *decode(t, texts).set.Spec.Replicas; found != pods {
+			t.Errorf("%d pods instead of %d", found, pods)
+		}
+	}
 }
 
 func TestRefusals(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"helm.sh/helm/v3/pkg/chart"
 	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
 	"helm.sh/helm/v3/pkg/engine"
@@ -19,16 +20,20 @@ const chartDirectory = "../../deploy/helm/crema"
 
 // render gives the text of each template that is not empty, by its name.
 func render(release string, values map[string]interface{}) (map[string]string, error) {
-	chart, err := loader.Load(chartDirectory)
+	return renderBy(engine.Render, release, values)
+}
+
+func renderBy(run func(*chart.Chart, chartutil.Values) (map[string]string, error), release string, values map[string]interface{}) (map[string]string, error) {
+	loaded, err := loader.Load(chartDirectory)
 	if err != nil {
 		return nil, err
 	}
 	options := chartutil.ReleaseOptions{Name: release, Namespace: "default", Revision: 1, IsInstall: true}
-	all, err := chartutil.ToRenderValues(chart, values, options, nil)
+	all, err := chartutil.ToRenderValues(loaded, values, options, nil)
 	if err != nil {
 		return nil, err
 	}
-	texts, err := engine.Render(chart, all)
+	texts, err := run(loaded, all)
 	if err != nil {
 		return nil, err
 	}

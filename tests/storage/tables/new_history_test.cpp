@@ -17,6 +17,25 @@ TEST_CASE("new history: groups keep their offsets and lose their members") {
   CHECK_FALSE(tx->get(table::meta, "feed/members/billing"));
 }
 
+TEST_CASE("new history: a record keeps the history in which it was written") {
+  const auto s = make_memory_store();
+  const auto begin_at = [&](std::uint64_t next, std::uint64_t id) {
+    const auto tx = s->write();
+    if (!tx->get(table::meta, "history")) tx->put(table::meta, "history", "0000000000000001");
+    tx->put(table::meta, next_sequence_key(), number_key(next));
+    begin_history(*tx, id);
+    tx->commit();
+  };
+  begin_at(10, 2);
+  begin_at(10, 3);
+  begin_at(20, 4);
+  const history_list histories(*s);
+  CHECK(histories.of(9) == "0000000000000001");
+  CHECK(histories.of(10) == "0000000000000003");
+  CHECK(histories.of(19) == "0000000000000003");
+  CHECK(histories.of(20) == "0000000000000004");
+}
+
 TEST_CASE("new history: given a sender that has lost records, then its next messages are new, and those that it has kept are not") {
   const auto s = make_memory_store();
   const auto tx = s->write();
