@@ -140,6 +140,7 @@ void node::start() {
   guarded_ = std::make_unique<guarded_clock>(*given_.time, settings_.clock_jump_min, settings_.clock_settle);
   given_.time = guarded_.get();
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
+  storage::keep_currency(*given_.store, settings_.currency);
   if (const auto rows = storage::index_new_finders(*given_.store, *given_.system); rows > 0)
     telemetry::log(telemetry::level::info, "rows were put into the index of finders that are new", {{"rows", std::to_string(rows)}});
   if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)

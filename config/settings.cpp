@@ -434,7 +434,7 @@ void bind_shop(const binder& bind, node_settings& n) {
        "for all nodes of a cluster.");
   bind.also(n.http.time_zone, "shop.timeZone");
   bind(n.http.currency, "shop.currency", text("a current currency code of ISO 4217, such as KRW", is_currency),
-       "In which the pages show money, say KRW. Empty: as plain numbers.");
+       "In which the pages show money, say KRW. Empty: as plain numbers. Once named, it stays with the data.");
   bind.also(n.runtime.currency, "shop.currency");
   bind(n.country, "shop.country", text("a country code of ISO 3166, such as KR", is_country),
        "The country of phone numbers that come without a country code. Set it before the first order, and the same for all nodes of a "

@@ -508,7 +508,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     r.messages.clear();
   }
   r.idempotency = d->idempotency;
-  if (state_.version == 0) state_.created = storage::creation_time_in(shared_.settings.place, r.at);
+  if (state_.version == 0 && shared_.keeps_creation_times) state_.created = r.at;
   storage::derive_rows(request.derived, as_it_is(), next, r.version);
 
   state_.fields = std::move(next);

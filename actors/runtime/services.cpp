@@ -21,6 +21,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       random(s.seed),
       first_sequence(j.durable()),
       history(storage::history_of(st)),
+      keeps_creation_times(storage::keeps_creation_times(*st.read())),
       ages(t, *st.read(), s.idempotency_ttl),
       contexts(declared.contexts.size()),
       books(declared, s.books_open_max, st),

@@ -173,6 +173,7 @@ struct services {
   std::shared_ptr<reference_data> references;
   const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
   const std::string history;           ///< id of the history that the journal continues
+  const bool keeps_creation_times;
   record_ages ages;
 
   std::vector<context_status> contexts;

@@ -153,9 +153,10 @@ rejection unknown_literal(const field_spec& f, std::string_view text) {
 rejection unknown_field(const record_type& type, std::string_view name) {
   std::vector<std::string_view> known, shown;
   for (const auto& f : type.fields) {
+    if (f.hidden) continue;
     known.push_back(f.name);
     known.insert(known.end(), f.aliases.begin(), f.aliases.end());
-    if (!f.hidden) shown.push_back(f.name);
+    shown.push_back(f.name);
   }
   std::string detail = "There is no field " + in_quotes(name);
   if (const auto near = nearest(name, known); !near.empty())
@@ -337,7 +338,7 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
   for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
     if (std::find(ignored.begin(), ignored.end(), name) != ignored.end()) continue;
     const auto* f = type.find(name);
-    if (f == nullptr) {
+    if (f == nullptr || f->hidden) {
       const auto* read_only = back.shown(name);
       if (read_only == nullptr) return unknown_field(type, name);
       if (j.is_null()) continue;

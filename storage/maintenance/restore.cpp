@@ -267,7 +267,7 @@ class replay {
   void derive(commit_item& item, const journal_record& r) {
     const auto& context = context_of(r);
     auto& a = find(context, r.subject.id);
-    if (a.version == 0) a.created = creation_time_in(in_, r.at);
+    if (a.version == 0 && keeps_times_) a.created = r.at;
     const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
     if (r.events.empty()) return derive_same_row(item, before);
     auto next = context.state->copy(a.state.data());
@@ -280,7 +280,7 @@ class replay {
   store& to_;
   const system_declaration& system_;
   journal_writer journal_;
-  const shard_place in_ = read_shard_place(*to_.read());
+  const bool keeps_times_ = keeps_creation_times(*to_.read());
   std::vector<commit_item> batch_;
   std::uint64_t end_ = 1;
   std::map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
@@ -513,7 +513,11 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
 
   std::deque<replay> into;
-  for (auto* const s : to) into.emplace_back(*s, system);
+  for (auto* const s : to) {
+    inherit_creation_times(*s, *from.front()->read());
+    keep_currency(*s, currency_of(*from.front()->read()));
+    into.emplace_back(*s, system);
+  }
   auto report = records.run("records restored", [&](journal_record r, std::optional<std::string_view> unchanged, shard_id shard) {
     auto body = unchanged ? std::string(*unchanged) : encode_body(r);
     into[shard].take(std::move(r), std::move(body));

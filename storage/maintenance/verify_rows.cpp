@@ -37,7 +37,7 @@ class aggregates_check final : public rows_check {
     } catch (const std::exception& e) {
       if (!seen_before) in_.fault(place_of(r) + " cannot be folded: " + e.what() + ".");
     }
-    if (a->version == 0) a->created = r.at;
+    if (a->version == 0 && keeps_times_) a->created = r.at;
     a->version = r.version;
     a->last = r.sequence;
     if (r.idempotency && !seen_before) in_.guarded([&] { check_idempotency(*a, r); });
@@ -67,7 +67,7 @@ class aggregates_check final : public rows_check {
     std::uint64_t version = 0;
     std::uint64_t last = 0;       // sequence of the record that wrote its row
     std::uint64_t row_names = 0;  // the one that its row names as the last; 0: none that can be read
-    timestamp created{};          // of its first record
+    timestamp created{};          // as its row has it
   };
   using name = std::pair<std::uint16_t, std::uint64_t>;  // context, number
   struct name_hash {
@@ -173,7 +173,7 @@ class aggregates_check final : public rows_check {
 
   void compare_row(const context_declaration& context, const name& who, const aggregate& a, const value& state,
                    std::string_view bytes) const {
-    if (encode_row({a.last, a.version, creation_time_in(place_, a.created)}, state) == bytes) return;
+    if (encode_row({a.last, a.version, a.created}, state) == bytes) return;
     const auto of = "The state row of " + in_.name_of(who.first, who.second);
     try {
       const auto header = decode_row_header(bytes);
@@ -210,7 +210,7 @@ class aggregates_check final : public rows_check {
   }
 
   const verify_scope& in_;
-  const shard_place place_ = read_shard_place(in_.now);
+  const bool keeps_times_ = keeps_creation_times(in_.now);
   const std::size_t aggregates_max_;
   bool first_walk_ = true;
   share now_;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "behaviors/core/text.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -180,6 +181,28 @@ void put_shard_place(transaction& tx, shard_place in) {
   if (in.shards == 1) return;
   tx.put(table::meta, "shard", number_key(in.shard));
   tx.put(table::meta, "shards", number_key(in.shards));
+}
+
+bool keeps_creation_times(const snapshot& s) { return read_shard_place(s).shards > 1 || s.get(table::meta, "wasSharded"); }
+
+void inherit_creation_times(store& to, const snapshot& from) {
+  if (!keeps_creation_times(from) || keeps_creation_times(*to.read())) return;
+  const auto tx = to.write();
+  tx->put(table::meta, "wasSharded", {});
+  tx->commit();
+}
+
+std::string currency_of(const snapshot& s) { return std::string(s.get(table::meta, "currency").value_or("")); }
+
+void keep_currency(store& s, std::string_view currency) {
+  const auto noted = currency_of(*s.read());
+  if (noted == currency) return;
+  const auto tx = s.write();
+  if (!noted.empty() && next_sequence(*tx) > 1)
+    refuse_format("this data has amounts in " + noted + ", which cannot change; set shop.currency back from '" + std::string(currency) +
+                  "'");
+  tx->put(table::meta, "currency", currency);
+  tx->commit();
 }
 
 void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_place in) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "behaviors/core/declaration.hpp"
 #include "storage/store.hpp"
@@ -35,6 +36,18 @@ void check_format(const snapshot& s, const system_declaration& system);
 /// Which of how many shards these data are.
 shard_place read_shard_place(const snapshot& s);
 void put_shard_place(transaction& tx, shard_place in);
+
+/// Whether rows have the time at which they were made. Each shard counts by itself, so only times tell which of two shards' rows is older.
+/// Data that were always in one shard need none.
+bool keeps_creation_times(const snapshot& s);
+/// For a store that is being restored from `from`, before it gets its rows.
+void inherit_creation_times(store& to, const snapshot& from);
+
+/// Notes the setting shop.currency. Amounts do not carry their currency, so once there are records, it may be named but not changed or
+/// cleared: throws storage_error (format).
+void keep_currency(store& s, std::string_view currency);
+/// Empty: none was named.
+std::string currency_of(const snapshot& s);
 
 /// No table has an entry, whatever `applied` says.
 bool is_empty(const snapshot& s);

@@ -39,11 +39,8 @@ inline table table_of(collection_ref c) noexcept { return c.view ? table::views 
 struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
   std::uint64_t version = 0;
-  timestamp created{};  ///< 0: not kept
+  timestamp created{};  ///< 0: not kept, see keeps_creation_times()
 };
-/// What is kept as the creation time of a row that is made `at`. Each shard counts by itself, so only times tell which of two shards' rows
-/// is older. One shard needs none.
-constexpr timestamp creation_time_in(shard_place in, timestamp at) noexcept { return in.shards > 1 ? at : timestamp{}; }
 void encode_row(const row_header& header, const value& row, wire::writer& out);
 std::string encode_row(const row_header& header, const value& row);
 /// Sets the sequence in a row that was encoded before its record got one.

@@ -91,14 +91,14 @@ void shown_records::resume(std::string_view checkpoint, const snapshot& s, const
 // Rows changed since the last take, over those on disk.
 class projection::overlay final {
  public:
-  explicit overlay(const store& s) : store_(s), in_(read_shard_place(*s.read())) {}
+  explicit overlay(const store& s) : store_(s), in_(read_shard_place(*s.read())), keeps_times_(keeps_creation_times(*s.read())) {}
 
   /// One snapshot until the next take(): nothing else writes these views, and what was taken is written before more is shown.
   void begin() {
     if (!snapshot_) snapshot_ = store_.read();
   }
   /// Rows that are made from now on come of a record of this time.
-  void set_time(timestamp at) { creation_time_ = creation_time_in(in_, at); }
+  void set_time(timestamp at) { creation_time_ = keeps_times_ ? at : timestamp{}; }
   /// Lets go of the snapshot.
   void end() { snapshot_.reset(); }
   bool empty() const { return rows_.empty(); }
@@ -223,7 +223,17 @@ class projection::overlay final {
     auto at = numbers_.find(view.index);
     if (at == numbers_.end())
       at = numbers_.emplace(view.index, read_number(*snapshot_, table::meta, view_number_key(view.index)).value_or(0)).first;
+    // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be:
+    // steps are shown in the order in which they are confirmed.
+    if (keeps_times_) creation_time_.ms = std::max(creation_time_.ms, creation_time_of(view, at->second).ms);
     return at->second = next_number(at->second, in_);
+  }
+
+  // Not by find(), after which the row would be written again.
+  timestamp creation_time_of(const view_declaration& view, std::uint64_t id) const {
+    if (const auto at = places_.find({view.index, id}); at != places_.end()) return rows_[at->second].created;
+    const auto bytes = snapshot_->get(table::views, row_key({true, view.index}, id));
+    return bytes ? decode_row_header(*bytes).created : timestamp{};
   }
 
   value last(const view_declaration& view, std::string_view finder, const std::vector<scalar>& arguments) {
@@ -264,6 +274,7 @@ class projection::overlay final {
 
   const store& store_;
   const shard_place in_;
+  const bool keeps_times_;
   timestamp creation_time_;
   std::unique_ptr<snapshot> snapshot_;
   std::vector<entry> rows_;

@@ -134,6 +134,11 @@ TEST_CASE("json: a text is escaped so that any reader gives it back") {
   CHECK(json::parse(escaped(all)).get<std::string>() == all);
 }
 
+TEST_CASE("json: a hidden field cannot be sent, and is not suggested") {
+  CHECK(bad(with("secret", "s")).detail.starts_with("There is no field 'secret'"));
+  CHECK(bad(with("secrot", "s")).detail.find("secret") == std::string::npos);
+}
+
 TEST_CASE("json: every kind of field is written in its form, hidden ones are not") {
   cup c;
   c.phone_number = "010";

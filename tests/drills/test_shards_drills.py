@@ -132,6 +132,14 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         cluster.end()
 
 
+@pytest.mark.parametrize("shard, phone", enumerate([PHONES[3], PHONES[1], PHONES[0]]))
+def test_an_order_in_any_shard_keeps_the_currency(tmp_path, shard, phone):
+    with leader_of_three_shards(tmp_path, {}) as node:
+        assert [node.post("/shops", json={"currency": code}).status_code for code in ("EUR", "KRW")] == [201, 201]
+        assert place(node, phone) % 3 == shard
+        assert node.post("/shops", json={"currency": "EUR"}).status_code == 409
+
+
 def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
     def phones(node, path):
         [rows] = node.get(path).json()["_embedded"].values()
@@ -151,13 +159,14 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
             wait_until(lambda: time.time() > now + 0.001, what="the next millisecond")
         check(node)
         back_up(node, tmp_path / "backup")
-    two = Cluster(tmp_path / "two", settings={"cluster.shards": 2}, names=["n1"])
-    restore(tmp_path / "backup", two.nodes["n1"].data, "--shards", "2")
-    del two.nodes["n1"].settings["cluster.join"]
-    try:
-        check(two.start().nodes["n1"])
-    finally:
-        two.end()
+    for shards in (2, 1):
+        restored = Cluster(tmp_path / f"into-{shards}", settings={"cluster.shards": shards}, names=["n1"])
+        restore(tmp_path / "backup", restored.nodes["n1"].data, "--shards", str(shards))
+        del restored.nodes["n1"].settings["cluster.join"]
+        try:
+            check(restored.start().nodes["n1"])
+        finally:
+            restored.end()
 
 
 def operate(node, *words, fails=False):

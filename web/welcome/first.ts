@@ -28,7 +28,7 @@ function stay() {
 }
 
 async function anyOf(collection: string, fits: (row: AnyRow) => boolean, made: object): Promise<number> {
-  const rows = rowsOf<AnyRow>(await read(`/${collection}?sort=id,desc`));
+  const rows = rowsOf<AnyRow>(await read(`/${collection}?sort=created,desc`));
   return rows.find(fits)?.id ?? (await create(`/${collection}`, made)).id;
 }
 

@@ -35,7 +35,7 @@ function Content({ id, newest, foodName }: ContentProps) {
 
 function useNewestOrders(): readonly Order[] | undefined {
   const mayKnow = hasRole("manager");
-  const [orders] = useLoaded<unknown>(mayKnow ? `/myOrders?sort=id,desc&size=${NEWEST_ORDERS}` : undefined, {
+  const [orders] = useLoaded<unknown>(mayKnow ? `/myOrders?sort=created,desc&size=${NEWEST_ORDERS}` : undefined, {
     after: { when: event => event.eventType === "Ordered" },
   });
   return orders.value.data === undefined ? undefined : rowsOf<Order>(orders.value.data);

@@ -369,7 +369,7 @@ TEST_CASE("preorder: the hidden marks are not answered") {
     for (const auto& f : type->fields) {
       if (type == &type_of<notification>()) continue;  // of every system
       INFO(type->name << "." << f.name);
-      CHECK(f.hidden == (f.name == "cancelled" || f.name == "unpaid" || f.name == "voided"));
+      CHECK(f.hidden == (f.name == "cancelled" || f.name == "unpaid" || f.name == "voided" || f.name == sender::field_name));
     }
 }
 

@@ -107,6 +107,17 @@ TEST_CASE("redistribution: given data in one shard, when they are put into three
   }
 }
 
+TEST_CASE("redistribution: rows have their creation times once they have been in several shards, also back in one") {
+  const auto cup_3 = [](const std::vector<std::unique_ptr<store>>& in, table t, collection_ref of) {
+    return decode_row_header(in.front()->read()->get(t, row_key(of, 3)).value()).created.ms;
+  };
+  const auto one = moved(with_cups(), 1);
+  CHECK(cup_3(one, table::state, {false, cups}) == 0);
+  const auto again = moved(moved(moved(one, 3), 1), 1);
+  CHECK(cup_3(again, table::state, {false, cups}) > 0);
+  CHECK(cup_3(again, table::views, {true, shelves}) == cup_3(again, table::state, {false, cups}));
+}
+
 TEST_CASE("redistribution: what waits is sent on to where its receiver lives then") {
   const auto one = with_cups();
   CHECK(waiting_in(one) == std::vector<std::string>{"cup/11 in 0", "cup/3 in 0", "cup/7 in 0"});

@@ -85,6 +85,23 @@ TEST_CASE("projection: given a provisional step, then it is shown once a later r
   CHECK(b.totals() == numbers{5});
 }
 
+TEST_CASE("projection: given shards, and steps that are confirmed out of order, then the last row has the whole running sum") {
+  bench b;
+  {
+    const auto tx = b.disk->write();
+    put_shard_place(*tx, {1, 3});
+    tx->commit();
+  }
+  b.restart();
+  const auto earlier = b.apply(held_step(1, {made("010", 5)}));
+  const auto later = b.apply(held_step(1, {filled(3)}));
+  b.apply(confirming(7, *later));
+  if (GENERATE(false, true)) b.write();
+  b.apply(confirming(7, *earlier));
+  b.write();
+  CHECK(b.totals() == numbers{3, 8});
+}
+
 TEST_CASE("projection: given a provisional step that is undone, then neither it nor what undid it is ever shown") {
   bench b;
   const auto held = b.apply(held_step(1, {made("010", 5)}));
