@@ -48,7 +48,7 @@ export async function save<R extends object>({ path, method = "PATCH", row, edit
       await request(method, path, { body: bodyOf?.(now) ?? changesOf(edits), ifMatch: versionOf(now) });
       return;
     } catch (why) {
-      if (!(why instanceof Problem) || why.status !== 412 || tries >= TRIES) throw why;
+      if (!(why instanceof Problem) || why.kind !== "stale" || tries >= TRIES) throw why;
     }
     now = await read<R>(path);
   }

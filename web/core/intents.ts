@@ -8,7 +8,7 @@
 // for an hour at the least (runtime.idempotencyHours).
 
 import { signal } from "@preact/signals";
-import { type abandonments, type Outcome, Problem } from "./problem";
+import { type Outcome, Problem } from "./problem";
 import { prefix } from "./site";
 
 export interface Command {
@@ -77,7 +77,7 @@ function intentOf(command: Command): Intent {
   return intent;
 }
 
-const endsAs = (kind: (typeof abandonments)[number]) => new Problem(0, "", undefined, undefined, kind);
+const endsAs = (kind: "let-go" | "given-up" | "interrupted") => new Problem(0, "", undefined, undefined, kind);
 
 /** The answer, or why there is none. */
 async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): Promise<T | Problem> {
@@ -93,12 +93,7 @@ async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): P
   }
 }
 
-// The node may refuse so before it looks for the key. That says nothing about an earlier try.
-const isBeforeTheKey = ({ status, kind }: Problem) => [401, 403, 408, 429, 503].includes(status) || kind === "internal";
-
-const outcomeAfter = (before: Intent["outcome"], answer: Problem) =>
-  before === "unknown" && isBeforeTheKey(answer) ? "unknown" : answer.outcome;
-
+// A refusal says nothing about an earlier try. It loses its kind and field, so that no page explains it as the end of the matter.
 const withOutcome = (answer: Problem, outcome: Intent["outcome"]) =>
   answer.outcome === outcome
     ? answer
@@ -119,7 +114,7 @@ async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal,
       keep(without(intent));
       return answer;
     }
-    outcome = outcomeAfter(outcome, answer);
+    if (outcome === "not-done") outcome = answer.outcome;
     const isUnknown = outcome === "unknown";
     const goesOn = answer.isOfTheWay && (isUnknown || tries < TRIES);
     keep([...without(intent), ...(goesOn || isUnknown ? [{ ...intent, outcome }] : [])]);

@@ -18,14 +18,15 @@ interface Options {
   readonly isSecret?: boolean;
 }
 
-async function problemOf(answer: Response): Promise<Problem> {
+async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const said = (await answer.json().catch(() => undefined)) ?? {};
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
   const message = said.detail ?? said.title ?? answer.statusText;
   // A gateway may answer with problem documents of its own. The type of the node's is a path.
   const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
-  return new Problem(answer.status, message, said.field, retryAfterMs, kind, said);
+  const outcome = kind !== undefined && (said.outcome === "not-done" || method === "GET") ? "not-done" : "unknown";
+  return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome);
 }
 
 /**
@@ -51,7 +52,7 @@ export async function ask(path: string, init: RequestInit = {}): Promise<Respons
     throw new Problem(0, "");
   }
   if (answer.status === 401 && path !== "/session") unauthorized.value = unauthorized.peek() + 1;
-  if (!answer.ok) throw await problemOf(answer);
+  if (!answer.ok) throw await problemOf(answer, init.method);
   return answer;
 }
 

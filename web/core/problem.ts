@@ -3,11 +3,6 @@
 /** Whether a change was carried out. It is unknown unless the node has said which of the other two it is. */
 export type Outcome = "done" | "not-done" | "unknown";
 
-/** Why the page has stopped sending a change whose outcome is unknown (intents.ts). */
-export const abandonments = ["let-go", "given-up", "interrupted"] as const;
-
-const unknownKinds: readonly string[] = ["outcome-unknown", ...abandonments];
-
 /** As the node says it (RFC 9457). Status 0: nobody answered. */
 export class Problem extends Error {
   constructor(
@@ -19,15 +14,13 @@ export class Problem extends Error {
     readonly kind?: string,
     /** All that was answered: health tells with a 503 what is DOWN. */
     readonly answer?: unknown,
+    readonly outcome: Exclude<Outcome, "done"> = "unknown",
   ) {
     super(message);
   }
   /** Nobody answered, or only somebody in between: the same request may well succeed later. */
   get isOfTheWay(): boolean {
     return this.status === 0 || this.status === 503 || (this.status >= 500 && this.kind === undefined);
-  }
-  get outcome(): Exclude<Outcome, "done"> {
-    return this.kind === undefined || unknownKinds.includes(this.kind) ? "unknown" : "not-done";
   }
 }
 

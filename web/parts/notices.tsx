@@ -24,11 +24,22 @@ export function reasonOf({ kind = "", message }: Problem): string {
   return own ? `${own} (${message})` : message || say("noAnswer");
 }
 
+/** A change that did not succeed, in a page's own words. */
+export class Unsuccessful extends Error {
+  constructor(
+    message: string,
+    readonly outcome: Outcome,
+  ) {
+    super(message);
+  }
+}
+
 /** What to tell people of a change that did not succeed. It reads as a refusal only where the node has proven one. */
 export function failureOf(why: unknown): { text: string; outcome: Outcome } {
-  if (!(why instanceof Problem)) return { text: why instanceof Error ? why.message : String(why), outcome: "not-done" };
-  const { outcome, status, message } = why;
-  const isBare = outcome === "unknown" && status !== 0;
+  if (why instanceof Unsuccessful) return { text: why.message, outcome: why.outcome };
+  if (!(why instanceof Problem)) return { text: why instanceof Error ? why.message : String(why), outcome: "unknown" };
+  const { outcome, status, message, kind } = why;
+  const isBare = outcome === "unknown" && status !== 0 && kind !== "partly-done";
   return { text: isBare ? `${say("outcomeUnknown")} (${message || status})` : reasonOf(why), outcome };
 }
 
@@ -37,8 +48,8 @@ export async function explained<T>(asked: Promise<T>, reasons: Readonly<Record<s
   try {
     return await asked;
   } catch (why) {
-    const text = why instanceof Problem ? reasons[why.kind ?? ""] : undefined;
-    throw text ? new Error(text) : why;
+    const text = why instanceof Problem && why.outcome === "not-done" ? reasons[why.kind ?? ""] : undefined;
+    throw text ? new Unsuccessful(text, "not-done") : why;
   }
 }
 

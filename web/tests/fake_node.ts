@@ -32,7 +32,7 @@ export function answering(...answers: readonly Answer[]): readonly Asked[] {
   return asked;
 }
 
-export const refusal = (status: number, kind: string) => ({
+export const refusal = (status: number, kind: string, outcome = "not-done") => ({
   status,
-  body: { type: `/problems/${kind}`, detail: kind },
+  body: { type: `/problems/${kind}`, detail: kind, outcome },
 });

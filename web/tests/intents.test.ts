@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { toEach } from "../console/stuck/dead_letters";
 import { INTENT_LIVES_MS, waiting } from "../core/intents";
 import { Problem, request } from "../core/node";
-import { failureOf, reasonOf } from "../parts/notices";
+import { explained, failureOf, reasonOf } from "../parts/notices";
 import { answering, refusal } from "./fake_node";
 
 const made = { status: 201 };
@@ -11,7 +12,13 @@ const keysOf = (asked: ReturnType<typeof answering>) => new Set(asked.map(({ key
 
 test("while no answer comes, a change is sent again under its key, however often", async () => {
   const proxies = Array.from({ length: 7 }, () => ({ status: 502 }));
-  const asked = answering(undefined, ...proxies, refusal(503, "outcome-unknown"), refusal(503, "stopped"), made);
+  const asked = answering(
+    undefined,
+    ...proxies,
+    refusal(503, "outcome-unknown", "unknown"),
+    refusal(503, "stopped"),
+    made,
+  );
   await order(1);
   assert.equal(asked.length, 11);
   assert.equal(keysOf(asked), 1);
@@ -47,21 +54,37 @@ test("who gives up is told that it may have been done, and the same once more is
   );
 });
 
-test("a refusal by the door does not tell whether an earlier try was carried out", async () => {
-  const asked = answering(undefined, refusal(401, "unauthorized"), made);
+test("no refusal tells whether an earlier try was carried out", async () => {
+  const asked = answering(undefined, refusal(401, "unauthorized"), refusal(409, "conflict"), made);
   await assert.rejects(order(4), { status: 401, outcome: "unknown" });
+  const { text, outcome } = await explained(order(4), { conflict: "Sold out." }).then(() => assert.fail(), failureOf);
+  assert.deepEqual([outcome, /not known whether/.test(text)], ["unknown", true]);
   await order(4);
   assert.equal(keysOf(asked), 1);
 });
 
+test("of several changes, one whose outcome is unknown is not counted as refused", async () => {
+  const replayTwo = () => toEach([1, 2], id => request("POST", `/actuator/deadletters/${id}/replay`)).catch(failureOf);
+  answering(refusal(404, "not-found"), made);
+  assert.deepEqual(await replayTwo(), { text: "1 of 2 were refused. The first: not-found", outcome: "not-done" });
+  answering(refusal(404, "not-found"), undefined);
+  const told = await replayTwo();
+  assert.deepEqual([told?.outcome, /did not confirm 2 of 2/.test(told?.text ?? "")], ["unknown", true]);
+});
+
 test("only a problem document of the node proves that nothing was done", async () => {
-  const gateways = { status: 500, body: { type: "https://gateway.example/problems/upstream" } };
+  const gateways = { status: 500, body: { type: "https://gateway.example/problems/upstream", outcome: "not-done" } };
   const answers = [
     [refusal(409, "conflict"), "not-done"],
     [refusal(503, "overloaded"), "not-done"],
     [refusal(504, "timed-out"), "not-done"],
-    [{ status: 500, body: { type: "/hotel/problems/partner-failed", detail: "Undone." } }, "not-done"],
-    [refusal(503, "outcome-unknown"), "unknown"],
+    [
+      { status: 500, body: { type: "/hotel/problems/partner-failed", detail: "Undone.", outcome: "not-done" } },
+      "not-done",
+    ],
+    [{ status: 409, body: { type: "/problems/conflict" } }, "unknown"],
+    [refusal(500, "internal", "unknown"), "unknown"],
+    [refusal(503, "outcome-unknown", "unknown"), "unknown"],
     [undefined, "unknown"],
     [{ status: 500 }, "unknown"],
     [{ status: 524, body: null }, "unknown"],

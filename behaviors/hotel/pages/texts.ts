@@ -54,7 +54,7 @@ export const say = texts({
     "숙박이 시작되었습니다. 취소하려면 호스트에게 문의하세요.",
   ],
   cancelQuestion: ["Cancel this booking?", "이 예약을 취소할까요?"],
-  nowCanceled: ["The booking is canceled. You get your money back.", "예약이 취소되었습니다. 결제 금액은 환불됩니다."],
+  nowCanceled: ["The booking is canceled. Its payment is refunded.", "예약이 취소되었습니다. 결제 금액은 환불됩니다."],
   host: ["For hosts", "호스트"],
   hostNumber: ["Host number", "호스트 번호"],
   hostHint: ["Any number will do for a try, such as 2.", "체험할 때는 2처럼 아무 번호나 입력해도 됩니다."],

@@ -1,7 +1,8 @@
 import { useState } from "preact/hooks";
-import { asProblem, Problem, request } from "../../core/node";
+import { request } from "../../core/node";
 import { href } from "../../core/router";
 import { Act, Sure } from "../../parts/act";
+import { failureOf, Unsuccessful } from "../../parts/notices";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Payload, Time } from "../../parts/values";
 import type { DeadLetter } from "../answers";
@@ -12,19 +13,14 @@ export const TraceLink = ({ to }: { to: string }) => <a href={href(`console/trac
 
 type Treatment = (letter: DeadLetter) => Promise<unknown>;
 
-/** Does it to each, one after the other, whatever becomes of the others. Throws with how many were refused, and why the first was. */
-async function toEach(letters: readonly DeadLetter[], act: Treatment): Promise<void> {
-  const refusals: string[] = [];
-  for (const letter of letters) {
-    try {
-      await act(letter);
-    } catch (why) {
-      refusals.push(asProblem(why).message);
-    }
-  }
-  const [first] = refusals;
-  if (first !== undefined)
-    throw new Problem(409, say("someFailed", { failed: refusals.length, count: letters.length, why: first }));
+/** Does it to each, one after the other, whatever becomes of the others. Throws with how many did not succeed, and why. */
+export async function toEach<T>(letters: readonly T[], act: (letter: T) => Promise<unknown>): Promise<void> {
+  const failures: ReturnType<typeof failureOf>[] = [];
+  for (const letter of letters) await act(letter).catch(why => failures.push(failureOf(why)));
+  const told = failures.find(({ outcome }) => outcome === "unknown") ?? failures[0];
+  if (!told) return;
+  const words = { failed: failures.length, count: letters.length, why: told.text };
+  throw new Unsuccessful(say(told.outcome === "unknown" ? "someUnconfirmed" : "someFailed", words), told.outcome);
 }
 
 const replay = ({ id, shard }: DeadLetter) =>

@@ -40,6 +40,10 @@ export const say = texts({
   drop: ["Drop ({count})", "폐기 ({count})"],
   dropped: ["Dropped.", "폐기했습니다."],
   dropSure: ["Drop {count} for good?", "{count}개를 완전히 폐기할까요?"],
+  someUnconfirmed: [
+    "The node did not confirm {failed} of {count}. {why}",
+    "{count}개 중 {failed}개는 노드가 확인하지 않았습니다. {why}",
+  ],
   someFailed: [
     "{failed} of {count} were refused. The first: {why}",
     "{count}개 중 {failed}개가 거부되었습니다. 첫 번째 이유: {why}",
