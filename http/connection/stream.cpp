@@ -152,7 +152,7 @@ void session::stream_page(std::optional<event_page> found) {
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
 }
 
-// A heartbeat tells the reader that it has missed nothing. In a cluster, that needs the same proof as a linearizable read. A node that
+// A heartbeat tells the reader that this node is current. In a cluster, that needs the same proof as a linearizable read. A node that
 // does not get it ends the stream, so that the reader turns to another node.
 void session::send_heartbeat() {
   if (at_->door.may_lag()) {
@@ -174,7 +174,10 @@ void session::confirm_state() {
     wake_up();
   };
   const auto& query = stream_->plan.query;
-  query.context&& query.id ? at_->door.await_linearizable_of(*query.id, std::move(go)) : at_->door.await_linearizable(std::move(go));
+  if (query.context && query.id)
+    at_->door.await_linearizable_of(*query.id, std::move(go));
+  else
+    at_->door.await_linearizable(std::move(go));
   stream_sleep();
 }
 

@@ -1,6 +1,7 @@
 """Three nodes serve one system: any of them answers, and any of them may die."""
 
 import concurrent.futures
+import itertools
 import os
 import shlex
 import shutil
@@ -142,6 +143,22 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
         node.launch()
     wait_until(survivor.is_ready, 20, "readiness")
     assert total(survivor, "orders") in (1, 2)  # what was refused as unknown may be there
+
+
+@pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
+def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
+    cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeLimitMs": 3000})
+    try:
+        cluster.start()
+        node = cluster.leader() if leads else cluster.followers()[0]
+        pieces = node.get("/events?follow=true", stream=True).iter_content(None)
+        assert next(pieces) == b"\n"
+        for other in cluster.running():
+            if other is not node:
+                other.kill9()
+        assert len(list(itertools.islice(pieces, 100))) < 100, "the heartbeats go on"
+    finally:
+        cluster.end()
 
 
 def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):

@@ -13,6 +13,7 @@ from playwright.sync_api import expect, sync_playwright  # noqa: E402
 
 DESK = {"width": 1280, "height": 900}
 PHONE = {"width": 360, "height": 740}  # a barista's
+TOUCH = {"size": PHONE, "has_touch": True, "is_mobile": True}  # options of `visit`
 WAIT_MS = 30_000
 expect.set_options(timeout=WAIT_MS)
 
@@ -25,3 +26,9 @@ def chromium():
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-auto-reload"])
         yield browser
         browser.close()
+
+
+def go_to(page, title):
+    """By the menu of a phone."""
+    page.get_by_role("button", name="Pages").tap()
+    page.get_by_role("navigation", name="Pages").get_by_role("link", name=title, exact=True).tap()

@@ -1,6 +1,17 @@
 """Who signs in: tokens of a node's own keys, typed where the pages ask for one."""
 
+import subprocess
+
 from crema import run
+
+# `crema token` counts in hours. Node.js, which builds the pages, signs the same claims with an earlier end.
+SIGN_ANEW = """
+const [file, token, seconds] = process.argv.slice(1), [head, body] = token.split(".");
+const claims = { ...JSON.parse(Buffer.from(body, "base64url")), exp: Math.ceil(Date.now() / 1000) + Number(seconds) };
+const signed = `${head}.${Buffer.from(JSON.stringify(claims)).toString("base64url")}`;
+const key = { key: JSON.parse(require("fs").readFileSync(file)), format: "jwk", dsaEncoding: "ieee-p1363" };
+console.log(`${signed}.${require("crypto").sign("sha256", Buffer.from(signed), key).toString("base64url")}`);
+"""
 
 
 class People:
@@ -15,6 +26,9 @@ class People:
         told = run("token", self.directory, "--role", role, *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
         assert told.returncode == 0, told.stderr
         return told.stdout.strip()
+
+    def expiring(self, token, seconds):
+        return subprocess.check_output(["node", "-e", SIGN_ANEW, self.directory / "tokens-key.json", token, str(seconds)], text=True).strip()
 
 
 def sign_in(page, token):

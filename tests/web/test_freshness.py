@@ -1,13 +1,13 @@
 """Within two heartbeats a page is current, or says that it is not. On a phone, by touch, with the token of each role."""
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH, go_to
 from crema import order_body
-from people import People
+from people import People, sign_in
 from playwright.sync_api import expect
 from stalling_proxy import StallingProxy
 
-HEARTBEAT = {"http.sseHeartbeatMs": 1000}
+SETTINGS = {"http.sseHeartbeatMs": 1000, "security.leewaySeconds": 0}
 STAY = {"roomId": 1, "price": 2000, "hostId": 2, "guestId": 7, "startDate": "2099-01-01", "endDate": "2099-01-03"}
 ROOM = [("/rooms", {"price": 1000, "hostId": 2})]
 KITCHEN = [("/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500}), ("/customers", {"name": "Kim", "address": "Seoul"})]
@@ -34,7 +34,7 @@ class Shop:
 
     def __init__(self, make_node, directory, system, settings):
         self.people = People(directory)
-        self.node = make_node({**self.people.settings, **HEARTBEAT, **settings}, system=system)
+        self.node = make_node({**self.people.settings, **SETTINGS, **settings}, system=system)
         self.staff = {role: {"Authorization": f"Bearer {self.people.token(role)}"} for role in ("manager", "operator")}
 
     def ask(self, path, body=None, method="POST"):
@@ -65,7 +65,7 @@ def open_shop(make_node, tmp_path):
 
 @pytest.fixture
 def on_phone(visit):
-    return lambda node, path, **options: visit(node, path, size=PHONE, has_touch=True, is_mobile=True, **options)
+    return lambda node, path, **options: visit(node, path, **TOUCH, **options)
 
 
 def warning(page):
@@ -83,7 +83,7 @@ def test_each_role_sees_what_is_new_or_is_told_why_not(open_shop, on_phone, read
     for made in first:
         shop.ask(*made)
     page = shop.sign_in(on_phone(shop.node, path), role, **claims)
-    expect(page.locator("main .empty:visible").first).to_be_visible()
+    expect(page.locator("main :is(.empty, p.good):visible").first).to_be_visible()
     shop.ask(*change)
     expect(page.locator(shown)).to_have_count(1)
 
@@ -100,7 +100,37 @@ def test_each_role_sees_what_is_new_or_is_told_why_not(open_shop, on_phone, read
     expect(warning(page)).to_have_count(0)
 
 
-def test_an_expired_token_is_renewed_in_place_in_all_tabs(open_shop, on_phone, check_accessibility):
+@pytest.mark.parametrize("reader", [*READERS, *(f"{system} manager" for system in ("hotel", "rewards", "breakfast", "preorder"))])
+def test_each_page_of_a_role_opens_and_fits(open_shop, on_phone, reader):
+    system, role = reader.split()
+    shop = open_shop(system)
+    for other, (_, _, first, change, _) in READERS.items():
+        for made in (*first, change) if other.startswith(system) and other.endswith(("customer", "guest")) else ():
+            shop.ask(*made)
+    page = shop.sign_in(on_phone(shop.node, ""), role, **READERS.get(reader, [{}])[0])
+    _, *titles = page.locator("#menu a").all_text_contents()
+    assert titles
+    for title in titles:
+        go_to(page, title)
+        expect(page).to_have_title(f"{title} · Crema")
+        expect(page.get_by_role("heading", level=1)).to_be_visible()
+        expect(page.locator("main .loading:visible")).to_have_count(0)
+        expect(page.locator("main .failure, .lost")).to_have_count(0)
+        assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], title
+
+
+def test_a_board_whose_token_expires_says_so_and_misses_nothing(open_shop, on_phone):
+    shop = open_shop()
+    page = on_phone(shop.node, "barista")
+    expect(page.get_by_label("Token")).to_be_visible()
+    sign_in(page, shop.people.expiring(shop.people.token("barista"), 6))
+    expect(expired(page)).to_be_in_viewport()
+    shop.ask(*COFFEE)
+    shop.sign_in(page, "barista")
+    expect(page.locator(".a-drink")).to_be_visible()
+
+
+def test_a_sign_in_is_renewed_in_place_in_all_tabs(open_shop, on_phone, check_accessibility):
     shop = open_shop()
     page = on_phone(shop.node, "set-up")
     board = on_phone(shop.node, "barista", beside=page)
@@ -199,3 +229,12 @@ def test_a_phone_shows_what_a_tap_has_done(open_shop, on_phone):
     guest.get_by_label("Scone").tap()
     guest.get_by_role("button", name="Order and pay €3.50").tap()
     expect(guest.get_by_text("Order #1 is placed: Scone × 1.")).to_be_in_viewport()
+
+
+def test_an_operator_stops_a_context_by_touch(open_shop, on_phone):
+    shop = open_shop()
+    page = shop.sign_in(on_phone(shop.node, "console/contexts"), "operator")
+    drink = page.get_by_role("listitem").filter(has=page.get_by_role("heading", name="drink", exact=True))
+    drink.get_by_role("button", name="Stop").tap()
+    drink.get_by_role("button", name="Stop drink").tap()
+    expect(drink.get_by_role("button", name="Start")).to_be_in_viewport()

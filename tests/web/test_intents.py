@@ -3,7 +3,7 @@
 import datetime
 
 import pytest
-from chromium import DESK, PHONE, WAIT_MS
+from chromium import DESK, PHONE, TOUCH, WAIT_MS
 from crema import nothing_under_way, total
 from people import People, sign_in
 from playwright.sync_api import Error, expect
@@ -91,7 +91,7 @@ def press_again_and_again(page, button, tap, collection):
 @pytest.mark.parametrize("tap", [False, True], ids=["mouse", "touch"])
 @pytest.mark.parametrize("shop", SHOPS)
 def test_who_presses_twice_asks_once(make_node, visit, shop, tap):
-    size = {"size": PHONE, "has_touch": True, "is_mobile": True} if tap else {"size": DESK}
+    size = TOUCH if tap else {"size": DESK}
     node, page, collection, button = shop_of(shop, make_node, visit, steers_clock=True, **size)
     press_again_and_again(page, button, tap, collection)
     nothing_under_way(node)

@@ -1,7 +1,7 @@
 """The first page: an order with one click, what happened behind it, and what is not lost while something is broken. And signing in."""
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH
 from crema import all_events, run
 from playwright.sync_api import expect
 
@@ -43,7 +43,7 @@ def test_nothing_is_lost_while_a_context_is_stopped(make_node, visit, system):
 ])
 def test_no_sample_order_is_placed_once_the_system_is_set_up(make_node, visit, system, path, row):
     node = make_node(system=system)
-    page = visit(node, size=PHONE, has_touch=True)
+    page = visit(node, **TOUCH)
     button = page.get_by_role("button", name=FIRST[system][0])
     expect(button).to_be_visible()
     assert node.post(path, json=row).ok

@@ -569,6 +569,8 @@ export type components = {
             instance: string;
             /** @description The detail once more. */
             message: string;
+            /** @description Of a request that changes something: `not-done` is certain, `unknown` is not. */
+            outcome?: string;
             path: string;
             status: number;
             /** @example 2021-02-25T04:28:24.716+0000 */

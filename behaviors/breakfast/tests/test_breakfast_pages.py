@@ -1,7 +1,7 @@
 """The pages of the breakfast: customers order what is there, riders bring it, the manager fills the shelves."""
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH, go_to
 from crema import wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
@@ -186,33 +186,33 @@ def test_a_customer_and_a_rider_who_signed_in_see_what_is_theirs(make_node, tmp_
     as_manager = {"headers": {"Authorization": f"Bearer {people.token('manager')}"}}
     create(node, "/customers", {"name": "Kim"}, **as_manager)
     create(node, "/foodCatalogs", {"name": food, "stock": 2, "price": 1}, **as_manager)
-    page = sign_in(visit(node, "catalogue"), people.token("customer", customerid=1))
-    board = sign_in(visit(node, "delivery"), people.token("rider"))
-    card(page, food).get_by_role("button", name="Order, 1").click()
+    page = sign_in(visit(node, "catalogue", **TOUCH), people.token("customer", customerid=1))
+    board = sign_in(visit(node, "delivery", **TOUCH), people.token("rider"))
+    card(page, food).get_by_role("button", name="Order, 1").tap()
     expect(card(page, food)).to_contain_text("1 left")
-    page.get_by_role("link", name="My orders").click()
-    board.get_by_role("region", name="To send").get_by_role("button", name="Order 1").click()
+    go_to(page, "My orders")
+    board.get_by_role("region", name="To send").get_by_role("button", name="Order 1").tap()
     expect(card(page, food).locator("[aria-current=step]")).to_contain_text("Delivered")
 
 
 def test_who_signed_in_joins_changes_and_leaves(make_node, tmp_path, visit):
     people = People(tmp_path)
     node = make_node(people.settings)
-    page = sign_in(visit(node, "my-orders"), people.token("customer"))
-    page.get_by_text("I am new here").click()
+    page = sign_in(visit(node, "my-orders", **TOUCH), people.token("customer"))
+    page.get_by_text("I am new here").tap()
     page.get_by_label("Name").fill("Kim")
     page.get_by_label("Where to deliver").fill("Seoul")
-    page.get_by_role("button", name="Join").click()
+    page.get_by_role("button", name="Join").tap()
     expect(page.get_by_text("You are customer 1 now")).to_be_visible()
 
-    page = sign_in(visit(node, "my-orders"), people.token("customer", customerid=1))
-    page.get_by_text("My details").click()
+    page = sign_in(visit(node, "my-orders", **TOUCH), people.token("customer", customerid=1))
+    page.get_by_text("My details").tap()
     page.get_by_label("Where to deliver").fill("Busan")
-    page.get_by_role("button", name="Save").click()
+    page.get_by_role("button", name="Save").tap()
     as_manager = {"headers": {"Authorization": f"Bearer {people.token('manager')}"}}
     wait_until(lambda: node.get("/customers/1", **as_manager).json()["address"] == "Busan", what="the new address")
-    page.get_by_role("button", name="Leave").click()
-    page.get_by_role("button", name="Leave for good?").click()
+    page.get_by_role("button", name="Leave").tap()
+    page.get_by_role("button", name="Leave for good?").tap()
     wait_until(lambda: node.get("/customers/1", **as_manager).status_code == 404, what="the customer has left")
 
 

@@ -3,8 +3,9 @@
 import re
 
 import pytest
-from chromium import PHONE
-from crema import drink_of, id_of, place, run, set_status, wait_until
+from chromium import PHONE, TOUCH, go_to
+from crema import drink_of, id_of, place, set_status, wait_until
+from people import People, sign_in
 from playwright.sync_api import expect
 
 PAGES = ["shop", "barista", "my-orders", "sales", "report"]
@@ -118,30 +119,19 @@ def test_old_orders_and_the_ledger_load_as_one_scrolls(node, visit, phone):
 
 
 def test_a_customer_and_a_barista_who_signed_in_see_what_is_theirs(make_node, tmp_path, visit, phone):
-    def token(*options):
-        told = run("token", tmp_path / "secrets", *options)
-        assert told.returncode == 0, told.stderr
-        return told.stdout.strip()
-
-    customer = token("--role", "customer", "--claim", f"phoneNumber={phone}")
-    node = make_node({"security.keysFile": tmp_path / "secrets" / "tokens.json"})
-
-    def enter(path, token):
-        page = visit(node, path)
-        page.get_by_label("Token").fill(token)
-        page.get_by_role("button", name="Sign in with this token").click()
-        return page
-
-    shop, bar = enter("shop", customer), enter("barista", token("--role", "barista"))
-    expect(shop.get_by_role("link", name="Barista")).to_have_count(0)
+    people = People(tmp_path)
+    node = make_node(people.settings)
+    shop = sign_in(visit(node, "shop", **TOUCH), people.token("customer", phoneNumber=phone))
+    bar = sign_in(visit(node, "barista", **TOUCH), people.token("barista"))
     expect(shop.get_by_label("Phone number")).to_have_count(0)
-    shop.get_by_role("button", name="Order and pay").click()
+    shop.get_by_role("button", name="Order and pay").tap()
     expect(now(shop, "Coffee")).to_contain_text("Ordered")
-    bar.get_by_role("button", name="Coffee").click()
+    bar.get_by_role("button", name="Coffee").tap()
     expect(now(shop, "Coffee")).to_contain_text("Being made")
-    bar.get_by_role("button", name="Coffee").click()
+    bar.get_by_role("button", name="Being made").tap()
+    bar.get_by_role("button", name="Coffee").tap()
     expect(card(shop, "Coffee")).to_contain_text("Come and take it!")
-    shop.get_by_role("link", name="What I spent").click()
+    go_to(shop, "What I spent")
     expect(shop.get_by_role("table")).to_contain_text("Coffee")
     expect(shop.get_by_label("Phone number")).to_have_count(0)
 

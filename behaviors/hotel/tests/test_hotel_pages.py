@@ -4,7 +4,7 @@ import datetime
 import re
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH, go_to
 from crema import wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
@@ -158,14 +158,32 @@ def test_a_guest_who_signed_in_sees_taken_days_without_names(make_node, tmp_path
 
     post("/rooms", host, {"price": 1000, "hostId": 2})
     post("/books", other, {"roomId": 1, "price": 1, "hostId": 2, "guestId": 7, "startDate": day(5), "endDate": day(8)})
-    page = see_next_month(sign_in(visit(node, "rooms/1"), people.token("guest", guestId=number)))
+    page = see_next_month(sign_in(visit(node, "rooms/1", **TOUCH), people.token("guest", guestId=number)))
     expect_day(page, 7, "booked")
-    cell(page, 8).click()
-    cell(page, 9).click()
-    page.get_by_role("button", name="Book and pay").click()
+    cell(page, 8).tap()
+    cell(page, 9).tap()
+    page.get_by_role("button", name="Book and pay").tap()
     expect_day(page, 8, "booked")
-    page.get_by_role("link", name="My stays").first.click()
+    go_to(page, "My stays")
     expect(page.get_by_role("listitem").filter(has_text="Room 1")).to_contain_text("Booked and paid")
+
+
+def test_a_stay_that_has_begun_is_canceled_by_its_host(make_node, tmp_path, visit):
+    people = People(tmp_path)
+    node = make_node(people.settings)
+    host = sign_in(visit(node, "host", **TOUCH), people.token("host", hostId=2))
+    host.get_by_label("Price a night").fill("900")
+    host.get_by_role("button", name="Offer", exact=True).tap()
+    expect(host.get_by_text("Room 1 is on offer.")).to_be_in_viewport()
+    stay = {"roomId": 1, "price": 900, "guestId": 7, "startDate": str(datetime.date.today() - datetime.timedelta(days=2)), "endDate": day(1)}
+    create(node, "/books", stay, headers={"Authorization": f"Bearer {people.token('manager')}"})
+    guest = sign_in(visit(node, "stays", **TOUCH), people.token("guest", guestId=7))
+    expect(guest.get_by_text("To cancel it, ask the host.")).to_be_visible()
+    expect(guest.get_by_role("button", name="Cancel booking")).to_have_count(0)
+    host.reload()
+    host.get_by_role("button", name="Cancel booking").tap()
+    host.get_by_role("button", name="Cancel this booking?").tap()
+    expect(host.get_by_role("listitem").filter(has_text="Guest 7")).to_contain_text("money returned")
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

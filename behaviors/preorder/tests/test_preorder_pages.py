@@ -1,10 +1,10 @@
 """The pages of the pre-order: a phone is reserved and paid at once, and its receipt says when it comes."""
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH
 from crema import wait_until
 from people import People, sign_in
-from playwright.sync_api import expect
+from playwright.sync_api import Locator, expect
 from resources import create
 
 SYSTEM = "preorder"
@@ -24,10 +24,10 @@ def enter(page, user):
     return page
 
 
-def reserve(page):
+def reserve(page, press=Locator.click):
     page.get_by_label("Where to deliver").fill("Seoul")
     page.get_by_label("Card number").fill(CARD)
-    page.get_by_role("button", name="Reserve and pay").click()
+    press(page.get_by_role("button", name="Reserve and pay"))
 
 
 def reservation(node, user):
@@ -101,9 +101,9 @@ def test_a_reservation_outlives_a_killed_node(make_node, visit, user):
 def test_a_customer_who_signed_in_reserves_for_himself(make_node, tmp_path, visit, user):
     people = People(tmp_path)
     node = make_node(people.settings)
-    page = sign_in(visit(node, "reserve/1"), people.token("customer", userId=user))
+    page = sign_in(visit(node, "reserve/1", **TOUCH), people.token("customer", userId=user))
     expect(page.get_by_label("Customer number")).to_have_count(0)
-    reserve(page)
+    reserve(page, Locator.tap)
     expect(page.get_by_text("Your phone is expected on")).to_be_visible()
     expect(page.get_by_text(MASKED)).to_be_visible()
 

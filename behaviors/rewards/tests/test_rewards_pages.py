@@ -1,7 +1,7 @@
 """The pages of the rewards: a mission earns a reward, and the wallet exchanges it for a gift."""
 
 import pytest
-from chromium import PHONE
+from chromium import PHONE, TOUCH, go_to
 from crema import id_of, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
@@ -112,15 +112,15 @@ def test_an_exchange_outlives_a_killed_node(make_node, visit, customer):
 def test_a_customer_who_signed_in_sees_his_rewards_come(make_node, tmp_path, visit, customer):
     people = People(tmp_path)
     node = make_node(people.settings)
-    page = sign_in(visit(node, "my-page"), people.token("customer", customerId=customer))
+    page = sign_in(visit(node, "my-page", **TOUCH), people.token("customer", customerId=customer))
     expect(page.get_by_text("No mission yet")).to_be_visible()
     expect(page.get_by_label("Customer number")).to_have_count(0)
-    page.get_by_role("link", name="To the missions").click()
-    page.get_by_role("button", name="I achieved a mission").click()
+    page.get_by_role("link", name="To the missions").tap()
+    page.get_by_role("button", name="I achieved a mission").tap()
     expect(page.get_by_role("listitem").get_by_text("Rewarded")).to_be_visible()
-    page.get_by_role("link", name="Wallet").click()
-    page.get_by_role("link", name="Exchange reward").click()
-    exchange(page)
+    go_to(page, "Wallet")
+    page.get_by_role("link", name="Exchange reward").tap()
+    page.get_by_role("button", name="Exchange for a gift").tap()
     expect(page.get_by_text("The gift is yours")).to_be_visible()
 
 
