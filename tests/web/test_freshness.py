@@ -96,6 +96,7 @@ def test_each_role_sees_what_is_new_or_is_told_why_not(open_shop, on_phone, read
 
     shop.node.kill9()
     expect(warning(page)).to_be_in_viewport()
+    expect(page.locator(".beside")).to_have_count(0)
     shop.node.start()
     expect(warning(page)).to_have_count(0)
 

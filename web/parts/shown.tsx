@@ -63,7 +63,7 @@ interface Props<T> {
 
 /**
  * Data as they are, or why there are none. What was read before stays while the node is away, and where it is: somebody may be about to
- * press something in it.
+ * press something in it. The frame then says once, for the whole page, that the node does not answer.
  */
 export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   const { data, problem, loading } = of.value;
@@ -74,7 +74,7 @@ export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   return (
     <>
       {empty && Array.isArray(data) && data.length === 0 ? <Empty>{empty}</Empty> : children(data)}
-      {failure && <div class="beside">{failure}</div>}
+      {failure && problem.status !== 0 && <div class="beside">{failure}</div>}
     </>
   );
 }
