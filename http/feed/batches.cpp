@@ -24,8 +24,12 @@ rejection rejection_of(group_error why) {
   }
 }
 
+// A write that ends with not_coordinator was appended, so the next leader may have it.
 coordinator::outcome report_to(const completion& done) {
-  return [done](group_error why) { done(why == group_error::none ? std::nullopt : std::optional(rejection_of(why))); };
+  return [done](group_error why) {
+    if (why == group_error::none) return done(std::nullopt);
+    done(why == group_error::not_coordinator ? rejection::outcome_unknown("The node lost its leadership") : rejection_of(why));
+  };
 }
 
 result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
