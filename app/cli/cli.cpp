@@ -548,7 +548,8 @@ class command_line {
   }
 
   restore_options restoring() const {
-    restore_options o{args_.system, settings(), args_.directory, {}, {}, args_.dry_run, args_.forget, args_.shards};
+    const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
+    restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.forget, args_.shards};
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();
     std::uint64_t sequence = 0;

@@ -34,7 +34,7 @@ struct verify_options {
 };
 
 struct restore_options {
-  std::string system;
+  std::string system;       ///< empty: that of the backup
   config::values settings;  ///< data.directory is where to restore to
   std::filesystem::path backup;
   std::optional<std::uint64_t> to_sequence;  ///< the last event to keep; at most one of these two is set

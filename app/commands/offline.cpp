@@ -50,6 +50,15 @@ storage::node_store_options to_restore(const config::values& v) {
   return o;
 }
 
+// `named`: by --system, or empty.
+system_declaration system_to_restore(const std::string& named, const storage::snapshot& from) {
+  const auto written_by = from.get(storage::table::meta, "system");
+  if (!written_by) storage::refuse_format("there is no crema data to restore from; give the directory that 'crema backup' made");
+  auto system = find_system(named.empty() ? std::string(*written_by) : named);
+  storage::check_format(from, system);
+  return system;
+}
+
 // A country is never guessed: by a wrong one, numbers would be rewritten into others.
 text_formats formats_to_restore(const system_declaration& system, const config::values& v, const storage::store& from) {
   auto as_set = config::formats_of(system, v.get_text("shop.country"));
@@ -159,7 +168,6 @@ int verify(const cli::verify_options& options) {
 }
 
 int restore(const cli::restore_options& options) {
-  auto system = find_system(options.system);
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
@@ -169,6 +177,7 @@ int restore(const cli::restore_options& options) {
     from.push_back(storage::open_node_store(shard, to_read(options.settings)));
     all.check(from.size() - 1, *from.back()->read());
   }
+  auto system = system_to_restore(options.system, *from.front()->read());
   system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.why_not_in_shards() : ""; !why.empty()) storage::refuse_format("--shards: " + why);

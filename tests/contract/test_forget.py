@@ -19,7 +19,7 @@ def restored(make_node, tmp_path):
         node.stop()
         (tmp_path / "new").mkdir()
         there = Node(tmp_path / "new", system=system)
-        said = run("restore", node.data, "--data", there.data, "--system", system, *[word for one in whom for word in ("--forget", one)])
+        said = run("restore", node.data, "--data", there.data, *[word for one in whom for word in ("--forget", one)])
         assert said.returncode == 0, said.stderr
         assert "forgotten: what is personal in" in said.stdout
         checked = run("verify", "--system", system, "--data", there.data)

@@ -219,6 +219,7 @@ TEST_CASE("cli: verify and restore hand over their options and give back the exi
   CHECK(crema({"restore", "/backup", "--to", "4711"}, &s).code == 0);
   CHECK(s.restore->to_sequence == 4711U);
   CHECK_FALSE(s.restore->to_time);
+  CHECK(s.restore->system.empty());  // the backup names it
   CHECK(crema({"restore", "/backup", "--to", "1970-01-01T00:00:01.500Z", "--system", "hotel"}, &s).code == 0);
   CHECK(s.restore->to_time == timestamp{1500});
   CHECK(s.restore->system == "hotel");
