@@ -25,6 +25,7 @@
 #include "storage/directory/durable_file.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/format.hpp"
 
 namespace crema::commands {
 
@@ -78,7 +79,10 @@ class clustered_shard final : public deployment {
 
   front_door& door() noexcept override { return door_; }
   std::vector<feed_source*> feeds() override { return {&feed_}; }
-  void start() override { host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics, reader_); }
+  void start() override {
+    storage::check_currency(*host_.state().read(), parts_.runtime.currency);  // a follower serves pages, and may lead at any time
+    host_.start(door_.desk(), door_.requests(), door_.faults_between_nodes(), *parts_.node.metrics, reader_);
+  }
   void stop() override {
     copies_.end();
     host_.stop();

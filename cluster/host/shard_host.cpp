@@ -91,9 +91,9 @@ void shard_host::open() {
     replica_ = std::make_unique<replica>(r);
   } catch (const storage_error& e) {
     if (e.code() != storage_errc::format) throw;
-    const bool has_data = std::filesystem::exists(r.directory / storage::data_file_name);  // of a node that stood alone
+    // Only data of a node that stood alone begin a cluster by themselves. An empty directory may be a member's lost disk.
     const bool is_alone = parts_.join.empty() && noted_cluster_ == 0;
-    if (is_alone && !has_data)
+    if (is_alone && !r.open_state(r.directory)->read()->get(storage::table::meta, "format"))
       throw std::invalid_argument(
           "cluster.join is not set, and there are no data: it names the links of the nodes with which the cluster begins, or of some that "
           "have begun one. A cluster of one names itself");

@@ -109,7 +109,8 @@ void check_version_and_system(const snapshot& s, const system_declaration& syste
                   "; use the crema that wrote it, or begin anew in another --data directory");
   const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
   if (written_by != system.name)
-    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name + "'; choose another --data directory");
+    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name +
+                  "'; name that system, or choose another --data directory");
 }
 
 // Key and values. FROZEN.
@@ -194,13 +195,16 @@ void inherit_creation_times(store& to, const snapshot& from) {
 
 std::string currency_of(const snapshot& s) { return std::string(s.get(table::meta, "currency").value_or("")); }
 
-void keep_currency(store& s, std::string_view currency) {
-  const auto noted = currency_of(*s.read());
-  if (noted == currency) return;
-  const auto tx = s.write();
-  if (!noted.empty() && next_sequence(*tx) > 1)
+void check_currency(const snapshot& s, std::string_view currency) {
+  if (const auto noted = currency_of(s); !noted.empty() && noted != currency && next_sequence(s) > 1)
     refuse_format("this data has amounts in " + noted + ", which cannot change; set shop.currency back from '" + std::string(currency) +
                   "'");
+}
+
+void keep_currency(store& s, std::string_view currency) {
+  if (currency_of(*s.read()) == currency) return;
+  const auto tx = s.write();
+  check_currency(*tx, currency);
   tx->put(table::meta, "currency", currency);
   tx->commit();
 }

@@ -43,8 +43,10 @@ bool keeps_creation_times(const snapshot& s);
 /// For a store that is being restored from `from`, before it gets its rows.
 void inherit_creation_times(store& to, const snapshot& from);
 
-/// Notes the setting shop.currency. Amounts do not carry their currency, so once there are records, it may be named but not changed or
-/// cleared: throws storage_error (format).
+/// Amounts do not carry their currency. So once there are records, the setting shop.currency may be named, but not changed or cleared:
+/// throws storage_error (format).
+void check_currency(const snapshot& s, std::string_view currency);
+/// Checks it, and notes it.
 void keep_currency(store& s, std::string_view currency);
 /// Empty: none was named.
 std::string currency_of(const snapshot& s);

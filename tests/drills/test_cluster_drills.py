@@ -145,6 +145,43 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
     assert total(survivor, "orders") in (1, 2)  # what was refused as unknown may be there
 
 
+def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(cluster):
+    leader, followers = cluster.leader(), cluster.followers()
+    place(leader)
+    receipt = answered(lambda: leader.get("/events", params={"group": "billing", "waitMs": 20_000})).headers["Crema-Receipt"]
+    assert leader.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
+    for node in followers:
+        node.process.send_signal(signal.SIGSTOP)
+    refused = leader.delete("/actuator/groups/billing", timeout=60)
+    for node in followers:
+        node.process.send_signal(signal.SIGCONT)
+    assert refused.status_code == 503
+    assert refused.json()["outcome"] == "unknown" or "billing" in answered(lambda: leader.get("/actuator/groups")).text
+
+
+def refusal_to_start(node):
+    node.launch()
+    assert node.wait_for_exit(30) == 1, node.tail()
+    return node.tail()
+
+
+def test_an_empty_node_that_joins_nobody_begins_no_cluster(tmp_path):
+    node = Cluster(tmp_path).nodes["n1"]
+    del node.settings["cluster.join"]
+    for _ in range(2):  # the first start leaves empty files
+        assert "cluster.join is not set" in refusal_to_start(node)
+
+
+def test_a_follower_does_not_start_with_another_currency(tmp_path, request):
+    cluster = Cluster(tmp_path, settings={"shop.currency": "KRW"})
+    request.addfinalizer(cluster.end)
+    follower = cluster.start().followers()[0]
+    assert follower.get(f"/orders/{place(follower)}").ok
+    follower.stop()
+    follower.settings["shop.currency"] = "EUR"
+    assert "has amounts in KRW" in refusal_to_start(follower)
+
+
 @pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
 def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
     cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeLimitMs": 3000})
