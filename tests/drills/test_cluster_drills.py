@@ -99,10 +99,12 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
             nonlocal placed  # what is written takes what room there is; then, for a moment, changes are refused
             placed += other.post("/orders", json=order_body(phone)).status_code == 201
             return cluster.leader() is not full
-        wait_until(another_leads, 60, "another leader")
+
+        def is_known_as_full():  # a log segment that it can use again may give it room for a while
+            return ("no room" in run("cluster", "status", "--url", other.base).stdout and
+                    "no room" in run("cluster", "lead", "n1", "--url", other.base).stderr)
+        wait_until(lambda: another_leads() and is_known_as_full(), 60, "another leader")
         place(full, phone)  # any node takes changes
-        assert "no room" in run("cluster", "status", "--url", other.base).stdout
-        assert run("cluster", "lead", "n1", "--url", other.base).returncode != 0
         ballast.unlink()
         wait_until(lambda: run("cluster", "lead", "n1", "--url", other.base).returncode == 0, 20, "n1 may lead again")
         place(other, phone)
