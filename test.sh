@@ -2,9 +2,10 @@
 # Installs what is missing, builds, and runs the tests that protect a change: rules, storage, actors, cluster, contracts of all systems, crashes,
 # drills, the simulation, and the pages' main flows. Ends with ctest's summary; exit code 0 only if every test passed.
 #   ./test.sh [ctest arguments]           ./test.sh -R storage
-#   ./test.sh --all                       then also the rest: sanitizers, fuzzers, every page, foreign tools, containers, packages, Kubernetes,
-#                                         PostgreSQL, and the code that the pages of the documentation have
-#   ./test.sh --soak                      only the long runs: thousands of seeds, many crashes, a million events for each of Kafka's clients
+#   ./test.sh --all                       then also the rest: sanitizers, every page, foreign tools, containers, packages, Kubernetes, PostgreSQL,
+#                                         and the code that the pages of the documentation have
+#   ./test.sh --soak                      only the long runs: thousands of seeds, many crashes, a million events for each of Kafka's clients,
+#                                         fuzzers, and the storage under the address sanitizer
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -26,21 +27,16 @@ run_tests() {
 }
 
 # What only --all runs, and what only --soak runs, by the names of the tests.
-rest='^(web$|tools:|containers$|packages$|kubernetes$|postgresql$|bench$|readme|tutorial)'
-soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|kafka$|crash$)'
+rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|bench$|readme|tutorial)'
+soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|kafka$|crash$|tools:schemathesis$)'
 
-[[ -n $soak ]] || say "Everyday tests: some 17 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 20 minutes more.}"
+[[ -n $soak ]] || say "Everyday tests: some 25 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 20 minutes more.}"
 "$source_dir/tools/install-deps.sh" test
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh"
 "$source_dir/tools/build.sh" release everyday_tests
-if [[ -n $soak ]]; then
-  run_tests "$build/release" --no-tests=error -R "$soaks" "$@"
-  [[ -z $failed ]]
-  exit
-fi
 # With --all, what is asked for by name may be among the rest.
-run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest|$soaks" "$@"
-if [[ -z $all ]]; then
+[[ -n $soak ]] || run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest|$soaks" "$@"
+if [[ -z $all$soak ]]; then
   [[ -z $failed ]]
   exit
 fi
@@ -48,11 +44,18 @@ fi
 # What runs under each: the tests of a folder, or of one file or room of it that has a binary of its own (tests/CMakeLists.txt). Of the
 # actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
 # what C libraries allocate.
-asan_tests=(storage http:server outbound cluster:links)
-tsan_tests=(actors:threads http:server cluster:links)
-
-say "The rest: some 20 minutes on two processors"
-"$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
+if [[ -n $soak ]]; then
+  sanitizers=(asan)
+  asan_tests=(storage)
+  chosen=(-R "$soaks|^(asan|fuzz)$")
+else
+  sanitizers=(asan tsan)
+  asan_tests=(http:server outbound cluster:links)
+  tsan_tests=(actors:threads http:server cluster:links)
+  chosen=(-R "$rest|^(asan|tsan)$" -E "$soaks")
+  say "The rest: some 20 minutes on two processors"
+  "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
+fi
 
 # One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.
 mkdir -p "$build/test"
@@ -72,19 +75,19 @@ add_run() {
   printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)\n' "$name" >>"$tests"
 }
 
-for sanitizer in asan tsan; do
+for sanitizer in "${sanitizers[@]}"; do
   declare -n selected="${sanitizer}_tests"
   targets=("${selected[@]/:/_}")
   targets=("${targets[@]/%/_tests}")
-  [[ $sanitizer == asan ]] && targets+=(fuzzers)
+  [[ -z $soak ]] || targets+=(fuzzers)
   "$source_dir/tools/build.sh" "$sanitizer" "${targets[@]}"
   add_run "$sanitizer" "${fixed_layout[@]}" ctest --test-dir "$build/$sanitizer" --output-on-failure --no-tests=error -j "$(nproc)" \
     -R "^($(IFS='|'; echo "${selected[*]}")):"
 done
-add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
+[[ -z $soak ]] || add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:suppressions=$source_dir/tools/cmake/tsan.supp}
-run_tests "$build/test" --no-tests=error -R "$rest|^(asan|tsan|fuzz)$" "$@"
+run_tests "$build/test" --no-tests=error "${chosen[@]}" "$@"
 [[ -z $failed ]]

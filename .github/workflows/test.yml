@@ -1,4 +1,4 @@
-# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers, fuzzers. Each night also the soak tests, and the fuzzers run longer.
+# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers. Each night also the soak tests and the fuzzers.
 name: test
 on:
   push: { branches: [main] }
