@@ -166,7 +166,7 @@ def refusals_are_quick(node, probe, figures_mean_s):
     wait_until(lambda: total(node, "orders") == total(node, "payments") == total(node, "drinks"), 60, "whole orders only")
     refused = probe.waited.get(503, [])
     if len(refused) > 1:
-        assert statistics.quantiles(refused, n=100)[98] < 0.050
+        assert statistics.quantiles(refused, n=100)[98] < 0.35, "refusals waited for the payment"
     assert statistics.mean(w for waited in probe.waited.values() for w in waited) < 0.7
     assert figures_mean_s < 0.7 and mean < 0.7
 

@@ -132,11 +132,10 @@ def test_a_reader_survives_the_loss_of_any_node(make_cluster, make_readers, clie
 def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):
     cluster = make_cluster(1)
     asked, lost = cluster.leader(), cluster.followers()[0]
-    admin = AdminClient({"bootstrap.servers": address_of(asked)})
 
     def described():
-        """Brokers, replicas, and those in sync."""
-        cluster_metadata = admin.list_topics("cafeteria", 30)
+        """Brokers, replicas, and those in sync. A client that knew the dead node could wait for its answer until the time limit."""
+        cluster_metadata = AdminClient({"bootstrap.servers": address_of(asked)}).list_topics("cafeteria", 30)
         partition = cluster_metadata.topics["cafeteria"].partitions[0]
         return set(cluster_metadata.brokers), set(partition.replicas), set(partition.isrs)
 
