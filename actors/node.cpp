@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/text.hpp>
 #include "actors/messaging/relay.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/services.hpp"
@@ -19,7 +20,7 @@
 #include "actors/view_copier.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -119,8 +120,6 @@ class node::keys_in_flight {
   std::map<std::array<std::uint8_t, 16>, waiting> under_way_;
 };
 
-// ---- start and stop
-
 node::node(node_dependencies given, runtime_settings settings)
     : given_(std::move(given)),
       settings_(std::move(settings)),
@@ -212,8 +211,6 @@ bool node::ready() const noexcept {
 
 bool node::live() const noexcept { return started_ && !journal_->failed() && !faults_.zombie(given_.time->steady_ms()); }
 
-// ---- requests
-
 void node::ask(command_request r, answer_handler on_answer) {
   if (r.idempotency) {
     const auto key = *r.idempotency;
@@ -283,8 +280,6 @@ void node::submit(delivery_ptr d, milliseconds time_limit, answer_handler on_ans
   shared_->dispatcher.deliver(std::move(d));
 }
 
-// ---- among other shards
-
 void node::skip_to(std::uint64_t next_offset) {
   if (!started_ || stopped_ || journal_->durable() >= next_offset) return;
   journal_->append({.record = shared_->new_record({}), .not_before = next_offset - 1});
@@ -301,15 +296,11 @@ void node::take_receipt(const batch_receipt& r) {
   send_to(shared_->directory.relay(lane).get(), r);
 }
 
-// ---- subscribe
-
 std::unique_ptr<subscription> node::subscribe(std::function<void()> wake) {
   return std::make_unique<journal_subscription>(*journal_, alive_, std::move(wake));
 }
 
 std::string_view node::history() const noexcept { return shared_ ? std::string_view(shared_->history) : std::string_view(); }
-
-// ---- operating
 
 json node::inspect(std::string_view report) const {
   if (report == "health") {
@@ -355,8 +346,6 @@ void node::switch_context(std::string_view name, bool running, done_handler done
   done(rejection::not_found("There is no context '" + std::string(name) + "'" +
                             (near.empty() ? "." : "; did you mean '" + std::string(near) + "'?")));
 }
-
-// ---- dead letters
 
 void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) {
   std::optional<storage::dead_letter> letter;
@@ -431,8 +420,6 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
   copy_origin(*d, letter.message);
   submit(std::move(d), command_request().time_limit, std::move(answer_all));
 }
-
-// ---- injected faults
 
 // Where they reach what is no actor: the disk, the clock, the process.
 void node::prepare_faults() {

@@ -7,10 +7,10 @@
 #include <map>
 #include <string>
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/core/placement.hpp"
-#include "behaviors/core/result.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/decider.hpp>
+#include <crema/placement.hpp>
+#include <crema/result.hpp>
+#include "core/stored.hpp"
 
 namespace crema::actors {
 

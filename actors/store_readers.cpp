@@ -36,8 +36,6 @@ rejection refusal_of(const storage::storage_error& e) {
 
 }  // namespace
 
-// ---- queries
-
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
   return query([&](const auto& now) { return storage::read_row(now, *resource_of(system_, from).row, from, id); });
 }
@@ -63,8 +61,6 @@ event_page stored_queries::events(const event_query& wanted) const try {
 std::uint64_t stored_queries::next_offset() const {
   return query([](const auto& now) { return storage::next_sequence(now); });
 }
-
-// ---- the event feed
 
 bool stored_feed::scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
   const auto now = store_.read();
@@ -102,8 +98,6 @@ bool stored_feed::write_notes(std::uint64_t in_term, notes changed, std::functio
   shared.journal.append(std::move(request));
   return true;
 }
-
-// ---- backups
 
 void backups::start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const std::lock_guard lock(mutex_);

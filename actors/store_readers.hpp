@@ -11,10 +11,10 @@
 #include <thread>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/feed_source.hpp"
-#include "behaviors/core/front_door.hpp"
+#include <crema/declaration.hpp>
+#include "core/codec.hpp"
+#include "core/ports/feed_source.hpp"
+#include "core/ports/front_door.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

@@ -6,6 +6,7 @@
 
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 
 namespace crema::actors {

@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/view_copy.hpp"
+#include "core/ports/view_copy.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/projection.hpp"
 

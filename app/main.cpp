@@ -19,16 +19,16 @@
 #include "app/commands/issuer.hpp"
 #include "app/commands/offline.hpp"
 #include "app/commands/served_system.hpp"
-#include "app/kafka/listener.hpp"
+#include "app/commands/systems.hpp"
 #include "app/outbound/otlp_exporter.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/systems.hpp"
 #include "config/registry.hpp"
 #include "config/settings.hpp"
-#include "http/feed/event_feed.hpp"
+#include "core/json.hpp"
+#include "feed/event_feed.hpp"
+#include "feed/kafka/listener.hpp"
 #include "http/handlers/router.hpp"
 #include "http/server.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -50,8 +50,6 @@ using namespace crema;
 using commands::served_systems;
 using std::chrono::steady_clock;
 using telemetry::level;
-
-// ---- the start
 
 http::server_settings door_settings_of(const config::values& v, const config::node_settings& s, const commands::issuer_keys* keys) {
   auto settings = s.http;
@@ -93,7 +91,7 @@ void sample_metrics(served_systems& systems, const commands::shared_parts& share
   std::ifstream("/proc/self/statm") >> pages >> resident;
   const telemetry::process_figures process{resident * static_cast<double>(::sysconf(_SC_PAGESIZE)),
                                            static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
-  const telemetry::history::moment now{shared.time.wall(), shared.time.steady_ms()};
+  const telemetry::history::moment now{shared.time.wall().ms, shared.time.steady_ms()};
   const auto readings = shared.metrics.read();
   for (auto& s : systems.all) s.history.add(readings, s.runs->door().next_offset(), process, now);
 } catch (const std::exception& e) {  // then nothing is known of this moment
@@ -123,7 +121,7 @@ bool await_readiness(const served_systems& systems, const process::signals& sign
   return true;
 }
 
-// ---- SIGHUP: log files are opened anew, the management token and all certificates read again. What cannot be read stays in force.
+// SIGHUP: log files are opened anew, the management token and all certificates read again. What cannot be read stays in force.
 
 void try_to_reload(const char* otherwise, const std::function<void()>& reload) {
   try {
@@ -167,8 +165,6 @@ process::request await_request(const process::signals& signals, const served_sys
   }
 }
 
-// ---- the end
-
 // Readiness is DOWN: a load balancer has `delay` to send its clients elsewhere. Told to end again, the process does not wait for that.
 void let_probes_notice(std::chrono::milliseconds delay, const process::signals& signals, http::server& server) {
   server.announce_end();
@@ -184,8 +180,6 @@ void drain(http::server& server) {
   drained.get_future().wait();
   server.stop();
 }
-
-// ---- all of it, in order
 
 // Until a signal; then requests in flight finish, and everything is on disk.
 void serve_until_signal(const cli::serve_options& options, const process::signals& signals) {

@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

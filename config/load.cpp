@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/text.hpp>
 #include "config/registry.hpp"
 
 namespace crema::config {

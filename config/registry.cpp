@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <crema/text.hpp>
 #include <nlohmann/json.hpp>
 #include <numeric>
 #include <stdexcept>

@@ -18,7 +18,8 @@
 #include <variant>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
+#include <crema/text.hpp>
 
 namespace crema::config {
 

@@ -6,7 +6,8 @@
 #include <algorithm>
 #include <map>
 
-#include "behaviors/core/text.hpp"
+#include <crema/text.hpp>
+#include "base/text/text.hpp"
 #include "config/text_formats.hpp"
 
 namespace crema::config {

@@ -13,15 +13,15 @@
 #include <utility>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include "actors/settings.hpp"
-#include "app/kafka/settings.hpp"
 #include "app/outbound/settings.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/trace.hpp"
-#include "behaviors/core/declaration.hpp"
 #include "cluster/settings.hpp"
 #include "config/registry.hpp"
-#include "http/feed/settings.hpp"
+#include "feed/kafka/settings.hpp"
+#include "feed/settings.hpp"
 #include "http/settings.hpp"
 #include "storage/node_store.hpp"
 

@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include "behaviors/core/currency_codes.hpp"
 #include "config/registry.hpp"
+#include "core/currency_codes.hpp"
 
 namespace crema::config {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 
 namespace crema::config {
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/access/issuer.hpp"
 #include "http/handlers/router.hpp"
 #include "http/settings.hpp"

@@ -15,19 +15,16 @@
 namespace crema::http {
 
 struct server_settings {
-  // ---- where
   std::string listen = "127.0.0.1:8080";     ///< a numeric address or localhost; port 0: any free one, which server::port() tells
   unsigned threads = 0;                      ///< io threads; 0: one a core
   unsigned remote_query_threads = 16;        ///< that wait for other nodes
   std::vector<std::string> trusted_proxies;  ///< "10.0.0.0/8", "::1": whose X-Forwarded-* and Forwarded are believed
 
-  // ---- TLS; without a certificate the door is in plain text
   std::string certificate_file, key_file;  ///< PEM
   std::string ocsp_file;                   ///< DER; what the authority says of the certificate. Empty: clients ask it themselves
   std::string client_authority_file;       ///< PEM; a client without a certificate of this authority is refused. Empty: none is
   std::uint32_t hsts_s = 0;                ///< for how long browsers shall come by https only; 0: they are not told
 
-  // ---- who may come; docs/access.md
   identity::token_settings tokens;
   identity::sign_in_settings sign_in;
   std::filesystem::path machines_file;  ///< who comes with an API key or a certificate instead; empty: nobody
@@ -35,7 +32,6 @@ struct server_settings {
   std::filesystem::path audit_file;     ///< who managed, and who was refused; empty: nowhere
   bool insecure = false;                ///< everybody who reaches the port may do everything, and that is meant
 
-  // ---- sizes and counts
   std::size_t connections_max = 10000;    ///< beyond: 503 and closed
   std::size_t body_bytes_max = 65536;     ///< 413
   std::uint32_t header_bytes_max = 8192;  ///< request line and headers, 431
@@ -53,18 +49,15 @@ struct server_settings {
 
   std::size_t compress_bytes_min = 1024;  ///< a shorter answer is never compressed; 0: none is
 
-  // ---- pages of other origins
   std::vector<std::string> cors_origins;  ///< "https://shop.example"; "*": any; none: off
   bool cors_credentials = false;          ///< not together with "*"
   std::uint32_t cors_max_age_s = 600;
 
-  // ---- pages of its own
   std::string time_zone = "UTC";  ///< by which the pages tell days and months
   std::string currency;           ///< in which they show money
   std::uint32_t sum_rows_max = 100000;
   std::span<const page_file> pages;  ///< what browsers are shown; none: the build left them out
 
-  // ---- times
   std::uint32_t request_read_timeout_ms = 10000;  ///< first byte to last byte of one request: 408
   /// Longer than load balancers keep one: so it is they who close it, and no request of theirs meets a closed one.
   std::uint32_t keep_alive_idle_ms = 620000;
@@ -75,16 +68,13 @@ struct server_settings {
   std::uint32_t drain_idle_ms = 1000;  ///< how long an idle connection may still send a request while draining
   std::uint32_t event_heartbeat_ms = 15000;
 
-  // ---- tracing
   std::uint32_t trace_sample_percent = 100;  ///< of requests that bring no trace of their own …
   std::uint32_t trace_samples_per_s = 1000;  ///< … and so many of them at the most; 0: no limit
 
-  // ---- rate limit, per client address (IPv6: per /64)
   double rate_requests_per_s = 0;  ///< 0: off
   std::uint32_t rate_burst = 100;
   std::vector<std::string> role_limits;  ///< "customer=5": requests a second of each who has this role; of several, the highest counts
 
-  // ---- operations
   std::string management_token;  ///< empty: management endpoints are for clients of this machine only
   bool faults_enabled = false;   ///< whether /isHealthy and /makeZombie exist
   std::string explained;         ///< all settings with values and origins, as JSON without any secret

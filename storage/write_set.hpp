@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -40,43 +40,50 @@ LIBRARIES = {
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "storage/node_store.hpp",
-            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "app/kafka/settings.hpp", "http/feed/settings.hpp")
+            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/kafka/settings.hpp", "feed/settings.hpp")
 STORES = ("storage/lmdb/", "storage/memory/", "storage/faulty/faulty_store")
+CORE = ("core", "base/text", "base/telemetry/trace_context.hpp")
 
 
 class Rule:
-    def __init__(self, folders, libraries=(), only=None, not_folders=(), posix=True, headers=()):
+    def __init__(self, folders, libraries=(), only=None, not_folders=(), posix=True, headers=(), public=True, beside=False):
         # Headers of other folders that may be included, though the rest of their folder may not.
-        self.folders = tuple(f"{folder}/" for folder in folders) + tuple(headers)
+        self.folders = tuple(name if "." in name else f"{name}/" for name in folders) + tuple(headers)
         self.libraries = frozenset(libraries)
         # A library that only some files of the layer may include: name → predicate on the file's path.
         self.only = only or {}
         self.not_folders = tuple(not_folders)
         self.posix = posix
+        self.public = public  # may include <crema/…>
+        self.beside = beside  # may include the files beside it by their names
 
 
 RULES = {
-    "behaviors": Rule(["behaviors"], ["nlohmann/json"], posix=False),
-    "storage": Rule(["behaviors/core", "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
-    "base/process": Rule(["base/process"], ["libsystemd"]),
-    "http/identity": Rule(["behaviors/core", "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
-    "http/feed": Rule(["behaviors/core", "base/process", "base/telemetry", "http/feed"], ["nlohmann/json"]),
-    "app/kafka": Rule(["behaviors/core", "base/process", "base/telemetry", "http", "app/kafka"], ["nlohmann/json"], only={"Boost": lambda path: path == "app/kafka/listener.cpp"}),
-    "base/tls": Rule(["base/process", "storage", "base/tls"], ["Boost", "OpenSSL"]),
-    "base/telemetry": Rule(["behaviors/core", "base/telemetry"],
-                      only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
+    "include": Rule([], posix=False),
+    # A system has the public headers and its own files, as one in another repository has.
+    "behaviors": Rule([], posix=False, beside=True),
+    "base/text": Rule(["base/text"], posix=False, public=False),
+    "base/process": Rule(["base/process"], ["libsystemd"], public=False),
+    "base/tls": Rule(["base/process", "base/tls"], ["Boost", "OpenSSL"], public=False),
+    "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
+                           only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
+    "core": Rule(CORE, ["nlohmann/json"], posix=False),
+    "storage": Rule([*CORE, "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"], only={"LMDB": lambda path: path.startswith("storage/lmdb/")}),
+    "http/identity": Rule([*CORE, "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
+    "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"], not_folders=["feed/kafka/"]),
+    "feed/kafka": Rule([*CORE, "base/process", "base/telemetry", "http", "feed"], ["nlohmann/json"], only={"Boost": lambda path: path == "feed/kafka/listener.cpp"}),
     # The structs that each part keeps its settings in are filled where the settings are listed.
-    "config": Rule(["behaviors", "config"], ["nlohmann/json", "libphonenumber"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
-    "app/cli": Rule(["behaviors", "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
-    # Ports only: which store is behind them is the composition root's business. And no system's own words.
-    "actors": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
-    "cluster": Rule(["behaviors/core", "base/process", "storage", "base/telemetry", "actors", "cluster", "base/tls"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
+    "config": Rule([*CORE, "config"], ["nlohmann/json", "libphonenumber"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
+    "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli"], ["nlohmann/json", "CLI11"]),
+    # Ports only: which store is behind them is the composition root's business.
+    "actors": Rule([*CORE, "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
+    "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
-    "http": Rule(["behaviors/core", "base/process", "http/identity", "base/telemetry", "http", "base/tls"], ["Boost", "nlohmann/json", "xxHash"],
+    "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
-    "app/commands": Rule(["actors", "behaviors", "app/cli", "cluster", "app/commands", "config", "http", "http/identity", "app/outbound", "base/process", "storage", "base/telemetry", "base/tls"]),
-    "app/outbound": Rule(["behaviors/core", "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
+    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
+    "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
 }
 FREE = ("tests", "bench")
 
@@ -84,7 +91,7 @@ FREE = ("tests", "bench")
 # not named stands above them all.
 ROOMS = {
     "actors": ["settings", "runtime", "messaging", "entity", "background", "supervision", "reports"],
-    "http": ["identity", "feed", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
+    "http": ["identity", "page_file", "settings", "message", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 
 
@@ -93,6 +100,8 @@ def library_of(name):
 
 
 def judge_angle(path, rule, name):
+    if name.startswith("crema/"):
+        return None if rule.public else "the public headers stand above this layer"
     library = library_of(name)
     if library == "the sanitizers":  # a build under one may tell it what it cannot see
         return None
@@ -100,7 +109,7 @@ def judge_angle(path, rule, name):
         if "/" in name and not name.startswith(SYSTEM_FOLDERS):
             return "a library that tests/layering_test.py does not know"
         if not rule.posix and (name.endswith(".h") or "/" in name):
-            return "only std and nlohmann/json belong here"
+            return "no header of the operating system belongs here"
         return None
     if library in rule.only:
         return None if rule.only[library](path) else f"{library} is not for this file"
@@ -116,18 +125,14 @@ def height(path):
 
 
 def judge_quoted(path, rule, name):
+    if rule.beside and "/" not in name:
+        return None
     if not name.startswith(rule.folders):
-        return f"only {', '.join(rule.folders)} (written from the root) may be included here"
+        return f"only {', '.join(rule.folders) or '<crema/…>'} may be included here"
     if name.startswith(rule.not_folders) and rule.not_folders:
-        return "a store is chosen in app/commands/ only"
+        return "only app/ may choose it"
     if (layer := path.split("/")[0]) in ROOMS and name.startswith(f"{layer}/") and height(name) > height(path):
         return f"it stands higher in {layer}/"
-    own = path.split("/")[:2]
-    other = name.split("/")[:2]
-    # The list of systems (behaviors/systems.*) stands above them all; no system may look up at it or across.
-    in_a_folder = path.count("/") > 1
-    if own[0] == "behaviors" and in_a_folder and other[0] == "behaviors" and other[1] not in ("core", own[1]):
-        return "a system knows the core and itself"
     if path.startswith("storage/") and name.startswith("storage/lmdb/") and not path.startswith(("storage/lmdb/", "storage/node_store.")):
         return "LMDB stays behind the port"
     return None
@@ -162,7 +167,7 @@ class Layering(unittest.TestCase):
         self.assertFalse(found, "\n" + "\n".join(found))
 
     def test_there_is_something_to_look_at(self):
-        self.assertTrue((ROOT / "behaviors" / "core" / "record.hpp").is_file())
+        self.assertTrue((ROOT / "include" / "crema" / "record.hpp").is_file())
 
 
 class Canaries(unittest.TestCase):
@@ -181,10 +186,17 @@ class Canaries(unittest.TestCase):
             ("behaviors/cafeteria/order.hpp", "<unistd.h>"),
             ("behaviors/cafeteria/order.hpp", '"storage/store.hpp"'),
             ("behaviors/cafeteria/order.hpp", '"behaviors/hotel/room.hpp"'),
-            ("behaviors/core/json.cpp", '"behaviors/cafeteria/order.hpp"'),
+            ("core/json.cpp", '"behaviors/cafeteria/order.hpp"'),
+            ("behaviors/cafeteria/order.hpp", '"core/json.hpp"'),
+            ("behaviors/cafeteria/order.hpp", "<nlohmann/json.hpp>"),
+            ("include/crema/record.hpp", '"core/codec.hpp"'),
+            ("include/crema/record.hpp", "<boost/asio.hpp>"),
+            ("base/telemetry/log.cpp", "<crema/record.hpp>"),
+            ("base/tls/certificates.cpp", '"storage/store.hpp"'),
+            ("app/commands/served_system.cpp", '"behaviors/cafeteria/cafeteria.hpp"'),
+            ("http/server.cpp", '"feed/kafka/listener.hpp"'),
             ("storage/memory/store.cpp", "<lmdb.h>"),
             ("storage/lmdb/store.cpp", "<caf/all.hpp>"),
-            ("behaviors/cafeteria/order.hpp", '"behaviors/systems.hpp"'),
             ("storage/memory/store.cpp", '"storage/lmdb/store.hpp"'),
             ("storage/store.hpp", '"storage/lmdb/store.hpp"'),
             ("storage/store.hpp", '"behaviors/cafeteria/order.hpp"'),
@@ -226,9 +238,9 @@ class Canaries(unittest.TestCase):
 
     def test_allowed_includes_are_not(self):
         for path, include in [
-            ("behaviors/cafeteria/order.hpp", '"behaviors/core/decider.hpp"'),
-            ("behaviors/core/json.hpp", "<nlohmann/json_fwd.hpp>"),
-            ("behaviors/systems.cpp", '"behaviors/cafeteria/cafeteria.hpp"'),
+            ("behaviors/cafeteria/order.hpp", "<crema/decider.hpp>"),
+            ("core/json.hpp", "<nlohmann/json_fwd.hpp>"),
+            ("behaviors/cafeteria/order.cpp", '"order.hpp"'),
             ("storage/lmdb/store.cpp", "<lmdb.h>"),
             ("storage/lmdb/store.cpp", "<sys/statvfs.h>"),
             ("actors/node.cpp", '"storage/store.hpp"'),

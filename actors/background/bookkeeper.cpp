@@ -2,6 +2,7 @@
 // journal what came after the last checkpoint. Runs under the root; losing it loses nothing.
 #include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 

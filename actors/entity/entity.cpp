@@ -61,8 +61,6 @@ void entity::on_exit() {
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
 }
 
-// ---- one message at a time
-
 void entity::receive(delivery_ptr d) {
   if (ending_) return;  // goes back to the supervisor
   ++taken_;
@@ -253,8 +251,6 @@ void entity::report_failure(delivery_ptr d, const std::string& error, bool count
   quit(caf::sec::runtime_error);
 }
 
-// ---- asking partners: it goes on once all of them have answered, or one has refused
-
 void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under_way) {
   auto& c = *under_way;
   const auto now_us = shared_.time.steady_us();
@@ -379,8 +375,6 @@ void entity::fail_chain(chain& c, const rejection& why) {
     report_failure(std::move(c.cause), e.what());
   }
 }
-
-// ---- recording what was decided, also a "no", and what follows from it: answer, messages, rows
 
 std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, timestamp at) const {
   auto record = std::make_shared<storage::journal_record>();
@@ -611,8 +605,6 @@ void entity::refuse(const delivery_ptr& d, rejection why) {
 
 // What this aggregate says may come from a state that is not on disk yet.
 void entity::depend_on_own_records(delivery& d) const noexcept { d.depends_on = std::max(d.depends_on, last_appended()); }
-
-// ---- spans
 
 // What came back from a predecessor that failed has told of its wait already.
 void entity::record_wait(const delivery& d) {

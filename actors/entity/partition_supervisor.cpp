@@ -261,8 +261,6 @@ class active_entities {
     shared_.contexts[context_.index].active_in[guard_.where.partition] += more;
   }
 
-  // ---- passivation
-
   bool too_many_active() const {
     return shared_.active.load() + std::ssize(slots_) - counted_ >
            static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
@@ -350,8 +348,6 @@ class partition_supervisor : public base_actor {
   const char* name() const override { return "crema.partition"; }
 
  private:
-  // ---- the lane
-
   void open_lane() {
     inbox_.open();
     shared_.journal.after_durable(this, barrier_passed{}, guard_);
@@ -462,8 +458,6 @@ class partition_supervisor : public base_actor {
     }
   }
 
-  // ---- the aggregates
-
   void forward(delivery_ptr d) {
     std::uint64_t id = 0;
     try {
@@ -482,8 +476,6 @@ class partition_supervisor : public base_actor {
     if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }
-
-  // ---- failing
 
   void on_handler_failed(handler_failed& m) {
     if (!entities_.is_current(m.id, m.incarnation)) return;

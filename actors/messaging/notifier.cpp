@@ -16,7 +16,7 @@
 
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/history.hpp"

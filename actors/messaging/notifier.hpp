@@ -13,7 +13,7 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/services.hpp"
-#include "behaviors/core/notification_sink.hpp"
+#include "core/ports/notification_sink.hpp"
 
 namespace crema::actors {
 

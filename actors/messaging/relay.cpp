@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

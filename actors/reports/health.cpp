@@ -8,7 +8,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/services.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -24,7 +24,6 @@ inline std::string aggregate_name(std::string_view context, std::uint64_t id) {
   return id == 0 ? std::string(context) : std::string(context) + "/" + std::to_string(id);
 }
 
-// ---- health.cpp
 nlohmann::json health_report(const services& shared, const guarded_clock& time, bool recovered);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
@@ -33,7 +32,6 @@ nlohmann::json books_report(services& shared);  ///< what must agree, and whethe
 /// To be called before metrics are read: sets those that are cheaper to read than to keep.
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time);
 
-// ---- waiting.cpp
 nlohmann::json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
 nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
 nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now);
@@ -41,7 +39,6 @@ nlohmann::json dead_letters_report(const services& shared, const storage::snapsh
 std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
 inline constexpr const char* key_answered = "its Idempotency-Key has been answered since; the caller has asked again.";
 
-// ---- traces.cpp
 /// `trace_id` as trace_ring::recent has it. Null where there is nothing of that trace. `node`: where they were recorded, in a cluster.
 nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node = {});
 /// Apart from its report, so that no snapshot stays open while spans are looked up.

@@ -7,7 +7,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/services.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "storage/journal/causal_tree.hpp"
 
 namespace crema::actors {

@@ -9,7 +9,7 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "actors/runtime/services.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -226,8 +226,6 @@ json outbox_report(const services& shared, const storage::snapshot& now, std::op
   }
   return {{"messages", std::move(rows)}, {"more", more}};
 }
-
-// ---- dead letters
 
 namespace {
 

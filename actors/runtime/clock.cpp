@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "behaviors/core/record.hpp"
+#include <crema/record.hpp>
 
 namespace crema::storage {
 class snapshot;

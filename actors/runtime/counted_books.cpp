@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

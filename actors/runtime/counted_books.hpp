@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/runtime/journal.hpp"
-#include "behaviors/core/book_sums.hpp"
+#include "core/book_sums.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -23,7 +23,6 @@ class counted_books {
   /// Goes on from where an earlier run had written down, or from the first event.
   counted_books(const system_declaration& system, std::size_t open_max, const storage::store& from);
 
-  // ---- for the bookkeeper, in this order
   /// Commits gather from now on; what was committed before has to be read from the journal.
   void gather();
   /// Records as they were read, in log order. Those that were counted before are passed over.

@@ -4,7 +4,8 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json.hpp"
+#include <crema/text.hpp>
+#include "core/json.hpp"
 
 namespace crema::actors {
 
@@ -17,8 +18,6 @@ constexpr std::int64_t delay_ms_max = 10LL * 60 * 1000;
 constexpr std::int64_t reorder_wait_ms = 100;  // for one that overtakes
 constexpr std::size_t over_max = 100;          // kept in the list
 constexpr std::int64_t line_every_ms = 1000;
-
-// ---- what strikes where
 
 struct rule {
   std::vector<scope> strikes;
@@ -55,8 +54,6 @@ rejection bad(std::string field, const std::string& fix) {
   return rejection::invalid(std::move(field), std::move(detail));
 }
 
-// ---- targets
-
 std::optional<std::uint64_t> number_of(std::string_view text) {
   std::uint64_t n = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
@@ -92,8 +89,6 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   if (notifies) known += ", notifier";
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
-
-// ---- whether a fault fits a request, or an occasion
 
 // What the kind needs beside its target.
 std::optional<rejection> misfit(const fault_request& a) {
@@ -142,8 +137,6 @@ result<fault_target> parse_target(std::string_view text, const system_declaratio
   if (const auto id = number_of(part); id && c->state != nullptr) return fault_target{scope::aggregate, c->index, 0, *id};
   return parse_child(text, *c, part, system, partitions);
 }
-
-// ---- requests
 
 std::vector<field_spec> fault_request::fields() {
   using r = fault_request;
@@ -194,8 +187,6 @@ nlohmann::json to_json(const fault& f) {
   if (!a.note.empty()) j["note"] = a.note;
   return j;
 }
-
-// ---- the board
 
 void fault_board::on_strike(observer tell) {
   const std::lock_guard lock(mutex_);

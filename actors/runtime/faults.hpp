@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
+#include <crema/declaration.hpp>
+#include <crema/result.hpp>
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/result.hpp"
 
 namespace crema::actors {
 
@@ -122,7 +122,6 @@ class fault_board {
   /// While it lives, deliveries take the detour.
   std::shared_ptr<void> keep_watching_links();
 
-  // ---- the questions: where several faults strike the same occasion, the one of the lowest rate does
   std::optional<strike> at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
   std::optional<strike> at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
   std::optional<strike> at_link(std::uint16_t from, std::uint16_t to, std::int64_t now_ms);

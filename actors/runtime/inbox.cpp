@@ -1,5 +1,6 @@
 #include "actors/runtime/inbox.hpp"
 
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

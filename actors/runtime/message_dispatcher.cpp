@@ -4,6 +4,7 @@
 
 #include "actors/runtime/inbox.hpp"
 #include "actors/runtime/services.hpp"
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {

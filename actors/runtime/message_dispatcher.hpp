@@ -19,8 +19,8 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/completion.hpp"
-#include "behaviors/core/front_door.hpp"
+#include "core/completion.hpp"
+#include "core/ports/front_door.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {
@@ -199,7 +199,6 @@ class message_dispatcher {
  public:
   explicit message_dispatcher(services& shared);
 
-  // ---- sending
   /// To the partition of its receiver, or refused where that is not running; by a detour where a link has a fault.
   void deliver(delivery_ptr d);
   /// The same, past all faults.
@@ -211,7 +210,6 @@ class message_dispatcher {
   delivery_ptr delivery_of(const storage::stored_message& m);
   delivery_ptr delivery_of(const storage::outbox_ref& ref, const storage::hold& step);
 
-  // ---- ending a delivery
   void refuse(delivery& d, rejection why);
   void reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket = {});
   void acknowledge(delivery& d) noexcept;
@@ -221,7 +219,6 @@ class message_dispatcher {
   /// What waits for a lane that did not run, or whose receivers died too fast. It asks when it starts, and now and then.
   std::vector<delivery_ptr> unpark(storage::lane where);
 
-  // ---- what waits
   /// The first context without room in its outbox (runtime.outboxMax) that `m`, or what may follow from it, would add to.
   const context_declaration* without_room(const storage::stored_message& m) const noexcept;
   bool has_room(std::uint16_t context) const noexcept;

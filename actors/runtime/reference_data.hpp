@@ -11,9 +11,9 @@
 #include <memory>
 #include <mutex>
 
+#include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
-#include "behaviors/core/declaration.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

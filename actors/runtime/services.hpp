@@ -19,6 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include <crema/declaration.hpp>
+#include <crema/record.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/counted_books.hpp"
 #include "actors/runtime/faults.hpp"
@@ -30,15 +32,11 @@
 #include "actors/settings.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/record.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/homes.hpp"
 #include "storage/tables/used_numbers.hpp"
 
 namespace crema::actors {
-
-// ---- what the actors show of themselves, for health, metrics and operators
 
 enum class circuit_state : std::uint8_t { closed, open, half_open };
 constexpr std::string_view name_of(circuit_state s) noexcept {
@@ -127,8 +125,6 @@ class supervision_board {
   std::map<std::string, entry> entries_;
   std::map<std::string, std::vector<std::int64_t>> failures_;
 };
-
-// ---- what they share
 
 /// A step of a trace that has ended. Times are steady.
 struct ended_span {

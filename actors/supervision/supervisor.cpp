@@ -201,8 +201,6 @@ class context_supervisor : public supervisor {
     return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
   }
 
-  // ---- starting and stopping the context
-
   void switch_to(const context_switch& r) {
     switched_.push_back(r.done);
     if (r.running == running_ && !is_stopping()) return finish_switch();

@@ -6,10 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include <crema/text.hpp>
 #include "app/cli/remote.hpp"
-#include "behaviors/core/json.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 

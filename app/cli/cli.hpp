@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/record.hpp"
+#include <crema/record.hpp>
 #include "config/registry.hpp"
 
 namespace crema::cli {

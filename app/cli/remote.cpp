@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "app/cli/terminal.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 

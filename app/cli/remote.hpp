@@ -70,7 +70,6 @@ std::string encoded(std::string_view s);
 /// `target`, asked of one shard only. None: as it is.
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard);
 
-// ---- remote.cpp
 struct event_options {
   std::string from;  ///< an offset, alone or behind its history; empty: the first
   bool follow = false;
@@ -91,7 +90,6 @@ struct fault_options {
 /// Throws usage_error for a time that cannot be read. The node checks what fits together.
 int add_fault(const remote& node, const fault_options& o, std::optional<std::uint32_t> shard);
 
-// ---- reports.cpp
 /// 0: it is ready; `live`: only whether it is alive.
 int show_health(const remote& node, bool live);
 /// The supervision tree; with `all` also each of many children that have nothing to tell.
@@ -106,7 +104,6 @@ int show_cluster(const remote& node);
 /// Anew each second, until somebody ends it.
 int watch_cluster(const remote& node, std::ostream& err);
 
-// ---- trace.cpp: an aggregate's causal tree, drawn
 /// `aggregate`: "order/11", or "hotel/pay/3" where several systems are served.
 int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid);
 /// Each conversation as an indented tree with a bar of time: ░ (.) waiting, █ (#) handled, to its commit where that is known.

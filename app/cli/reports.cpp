@@ -9,7 +9,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 
@@ -44,8 +44,6 @@ std::string words_of_failure(const json& item, const std::string& open_since = {
   if (item.contains("nextTryInMs")) words += ", next try in " + seconds(number_at(item, "nextTryInMs"));
   return words + ": " + text_at(item, "lastError");
 }
-
-// ---- supervisors
 
 // "restarting in 40 ms, 3 awake, 2 restarts, 1 of 10 in 10 s, last failure: …"
 std::string words_of_child(const json& child) {
@@ -92,8 +90,6 @@ void print_children(std::ostream& out, const json& parent, const std::string& in
     print_children(out, *at, below, all);
   }
 }
-
-// ---- holds and the outbox: what is open, below the reason why it is, with what to do next
 
 // `receiver`: the aggregate that has to act.
 std::string reason_of(const json& item, const std::string& receiver) {
@@ -160,8 +156,6 @@ int show_waiting(const remote& node, const listing& l, const std::string& contex
   });
 }
 
-// ---- books: each with both of its sides, then what differs, with what to do next
-
 std::string amount_at(const json& j, const char* key) { return member_at(j, key).is_number_integer() ? dump_json(j[key]) : "?"; }
 
 // "orders 12"
@@ -206,8 +200,6 @@ void print_books(std::ostream& out, const json& document) {
     out << "\nNot counted yet: " << counted(behind, "event", "events") << '\n';
   if (const auto words = advice_on_books(books); !words.empty()) out << '\n' << words << '\n';
 }
-
-// ---- the cluster: which node leads, which follow, and which the asked node reaches
 
 std::string link_of(const json& member, const std::string& asked) {
   if (text_at(member, "node") == asked) return "(asked)";

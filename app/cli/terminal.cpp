@@ -9,8 +9,8 @@
 #include <ostream>
 #include <string_view>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 

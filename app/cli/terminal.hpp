@@ -21,7 +21,7 @@ terminal terminal_of_stdout();
 void clear_terminal();
 
 // A stream whose readers see what acts on a terminal instead of suffering it: whatever is written to it has control and
-// bidirectional characters written out (behaviors/core/text.hpp) before it leaves. JSON stays JSON: what is written out is its own escape.
+// bidirectional characters written out (base/text/text.hpp) before it leaves. JSON stays JSON: what is written out is its own escape.
 // While it lives it stands in place of the stream's buffer. One thread at a time.
 class visible_output : private std::streambuf {
  public:

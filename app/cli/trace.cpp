@@ -6,17 +6,16 @@
 #include <ostream>
 #include <vector>
 
+#include <crema/text.hpp>
 #include "app/cli/remote.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::cli {
 
 namespace {
 
 using nlohmann::json;
-
-// ---- what a step says of itself
 
 std::string text_in(const json& j, const char* key) { return text_at(j, key, short_text); }
 
@@ -77,8 +76,6 @@ std::string describe(const json& step, bool utf8) {
   return words;
 }
 
-// ---- times
-
 struct period {
   double first = HUGE_VAL, last = -HUGE_VAL;
 
@@ -104,8 +101,6 @@ std::string duration_text(double ms) {
     std::snprintf(text, sizeof text, "%.1f h", ms / 3600000);
   return text;
 }
-
-// ---- the tree
 
 struct line {
   std::string text;
@@ -169,8 +164,6 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
   return out;
 }
 
-// ---- the diagram
-
 class diagram {
  public:
   void add(const json& root) {
@@ -228,8 +221,6 @@ class diagram {
   std::vector<std::string> names_;
   std::string body_;
 };
-
-// ---- asking
 
 // "hotel/pay/3": prefix "/hotel", context "pay", number "3".
 struct aggregate_name {

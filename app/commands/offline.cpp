@@ -8,9 +8,9 @@
 #include "actors/runtime/clock.hpp"
 #include "app/commands/clustered_system.hpp"
 #include "app/commands/recovery.hpp"
+#include "app/commands/systems.hpp"
 #include "base/process/process.hpp"
-#include "base/tls/development_certificates.hpp"
-#include "behaviors/systems.hpp"
+#include "cluster/links/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
@@ -232,7 +232,7 @@ int recover(const config::values& settings, bool yes) {
 }
 
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names) {
-  tls::make_development_certificates(directory, names);
+  cluster::make_development_certificates(directory, names);
   const auto at = [&](const std::string& name) { return (directory / name).string(); };
   const auto own = at(names.front() + ".pem"), key = at(names.front() + "-key.pem");
   std::cout << "Made " << names.size() << (names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "app/commands/clustered_system.hpp"
+#include "app/commands/systems.hpp"
 #include "base/process/process.hpp"
-#include "behaviors/systems.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/tables/format.hpp"

@@ -11,18 +11,19 @@
 #include <stdexcept>
 #include <thread>
 
+#include <crema/declaration.hpp>
 #include "actors/messaging/notifier.hpp"
 #include "actors/node.hpp"
 #include "actors/store_readers.hpp"
 #include "app/cli/cli.hpp"
 #include "app/commands/clustered_system.hpp"
+#include "app/commands/systems.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/systems.hpp"
 #include "config/text_formats.hpp"
+#include "core/permissions.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"

@@ -11,16 +11,16 @@
 #include <string>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "app/outbound/client.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/history.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/feed_source.hpp"
-#include "behaviors/core/front_door.hpp"
 #include "config/settings.hpp"
+#include "core/ports/feed_source.hpp"
+#include "core/ports/front_door.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 

@@ -19,8 +19,6 @@
 
 namespace crema::outbound {
 
-// ---- trusted CAs
-
 struct trust {
   std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store{X509_STORE_new(), X509_STORE_free};
   std::string mark;  // another text for each trust of this process, in the form of a path at which nothing is
@@ -59,8 +57,6 @@ void reloadable_trust::reload() {
   }
   present_ = std::move(next);
 }
-
-// ---- one exchange
 
 namespace {
 
@@ -390,8 +386,6 @@ bool is_loopback(const std::string& url) {
   const auto host = parts.part(CURLUPART_HOST);
   return host == "localhost" || host == "[::1]" || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
-
-// ---- many exchanges on one thread
 
 class client::loop {
  public:

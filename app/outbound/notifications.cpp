@@ -9,17 +9,16 @@
 #include <stdexcept>
 #include <utility>
 
+#include <crema/text.hpp>
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::outbound {
 
 namespace {
 
 using verdict = delivery_report::verdict;
-
-// ---- the webhook
 
 constexpr std::string_view key_prefix = "whsec_";
 constexpr std::size_t key_bytes_min = 24, key_bytes_max = 64;
@@ -90,8 +89,6 @@ delivery_report report_of_post(const std::string& url, const answer& a) {
   return r;
 }
 
-// ---- e-mail
-
 // The text's first line, as encoded words (RFC 2047): each has whole characters, and fits a line of 76.
 std::string subject_of(const notification& n) {
   const auto line = (n.number > 0 ? "#" + std::to_string(n.number) + " " : "") + n.text.substr(0, n.text.find('\n'));
@@ -137,8 +134,6 @@ delivery_report report_of_mail(const answer& a) {
   return {a.status >= 550 && a.status <= 554 ? verdict::refused : verdict::try_again,
           a.status >= 400 ? "it answered " + std::to_string(a.status) : a.trouble};
 }
-
-// ---- both
 
 // Turns the answer into a report by `report_of`, and hands that to `done`. `refused`: the line for the log.
 client::answer_taker report_to(std::function<void(delivery_report)> done, std::string id, const char* refused, auto report_of) {

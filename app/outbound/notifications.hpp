@@ -13,7 +13,7 @@
 
 #include "app/outbound/client.hpp"
 #include "app/outbound/settings.hpp"
-#include "behaviors/core/notification_sink.hpp"
+#include "core/ports/notification_sink.hpp"
 
 namespace crema::outbound {
 

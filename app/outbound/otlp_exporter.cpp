@@ -11,15 +11,13 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 
 namespace crema::outbound {
 
 namespace {
 
 using nlohmann::json;
-
-// ---- URLs as they may be shown to others: without secrets
 
 // "%20" → " "; what is no such code stays as it is.
 std::string percent_decoded(std::string_view text) {
@@ -84,8 +82,6 @@ std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
   std::from_chars(port.data(), port.data() + port.size(), number);  // leaves it as it is where there is none
   return {host, number};
 }
-
-// ---- spans in JSON
 
 // Span.SpanKind of trace.proto.
 enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
@@ -208,8 +204,6 @@ std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
   }
   return dump_json(json{{"resourceSpans", std::move(resources)}});
 }
-
-// ---- batches on their way to the collector
 
 // Everything but stop() runs on the client's thread, which keeps it until the last call is over. At most one batch is on its way.
 class otlp_exporter::worker : public std::enable_shared_from_this<worker> {

@@ -19,15 +19,13 @@
 #include <thread>
 #include <unordered_map>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include <crema/declaration.hpp>
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::outbound {
 
 namespace {
-
-// ---- the server
 
 struct libpq_deleter {
   void operator()(PGresult* r) const noexcept { ::PQclear(r); }
@@ -163,8 +161,6 @@ class connection {
   std::optional<std::stop_callback<std::function<void()>>> on_stop_;
 };
 
-// ---- a record's fields as columns: their types, and values as texts in both directions
-
 // PostgreSQL has no year 0.
 constexpr timestamp first_time{-62135596800000};
 constexpr std::int64_t first_date = 10101;
@@ -295,8 +291,6 @@ value row_from_columns(const record_type& type, const std::vector<connection::va
   }
   return {type, std::move(row)};
 }
-
-// ---- one view
 
 std::string key_of(const finder_declaration& finder, const record_type& type, const std::vector<scalar>& arguments) {
   std::string key = finder.name;
@@ -451,8 +445,6 @@ class view_table final : public row_store {
   bool has_all_last_ids_;                          // what is missing there is not in the table either, as that was empty at first
   bool old_rows_changed_ = false;                  // since the last write()
 };
-
-// ---- all views, and the events
 
 constexpr auto events_columns =
     "(event_offset bigint PRIMARY KEY, context text, id bigint, type text, recorded_at timestamptz, trace_id text, data jsonb)";

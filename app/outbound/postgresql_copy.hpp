@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "app/outbound/settings.hpp"
-#include "behaviors/core/view_copy.hpp"
+#include "core/ports/view_copy.hpp"
 
 namespace crema::outbound {
 

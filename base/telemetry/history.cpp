@@ -113,7 +113,7 @@ void history::add(const std::vector<reading>& all, std::uint64_t next_offset, co
 history::shown history::last(std::size_t points) const {
   const std::lock_guard lock(mutex_);
   const auto n = static_cast<std::ptrdiff_t>(std::min(points, points_.size()));
-  return {at_.wall, {points_.end() - n, points_.end()}};
+  return {at_.wall_ms, {points_.end() - n, points_.end()}};
 }
 
 }  // namespace crema::telemetry

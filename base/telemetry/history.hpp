@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "base/telemetry/metrics.hpp"
-#include "behaviors/core/record.hpp"
 
 namespace crema::telemetry {
 
@@ -49,11 +48,11 @@ class history {
   using point = std::array<double, names.size()>;  ///< NaN: not known
 
   struct moment {
-    timestamp wall;
+    std::int64_t wall_ms = 0;
     std::int64_t steady_ms = 0;
   };
   struct shown {
-    timestamp to;               ///< when the last point was taken
+    std::int64_t to_ms = 0;     ///< when the last point was taken
     std::vector<point> points;  ///< the oldest first
   };
 

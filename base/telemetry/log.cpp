@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "base/telemetry/log_queue.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 
 namespace crema::telemetry {
 

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/trace_context.hpp"
+#include "base/telemetry/trace_context.hpp"
 
 namespace crema::telemetry {
 

@@ -1,14 +1,14 @@
-#include "behaviors/breakfast/breakfast.hpp"
+#include "breakfast.hpp"
 
 #include <utility>
 
-#include "behaviors/breakfast/catalog.hpp"
-#include "behaviors/breakfast/customer.hpp"
-#include "behaviors/breakfast/delivery.hpp"
-#include "behaviors/breakfast/order.hpp"
-#include "behaviors/breakfast/pay.hpp"
-#include "behaviors/breakfast/views.hpp"
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
+#include "catalog.hpp"
+#include "customer.hpp"
+#include "delivery.hpp"
+#include "order.hpp"
+#include "pay.hpp"
+#include "views.hpp"
 
 namespace crema::breakfast {
 

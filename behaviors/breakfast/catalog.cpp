@@ -1,4 +1,4 @@
-#include "behaviors/breakfast/catalog.hpp"
+#include "catalog.hpp"
 
 namespace crema::breakfast {
 

@@ -5,8 +5,8 @@
 
 #include <optional>
 
-#include "behaviors/breakfast/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::breakfast {
 
@@ -16,16 +16,12 @@ struct stock_change {
   static field_list fields() { return {field<&stock_change::stock_change>("stockChange")}; }
 };
 
-// ---- events
-
 using catalog_facts = facts<name, stock, price, stock_change>;
 
 struct catalog_registered : event<"CatalogRegistered", catalog_facts> {};
 struct catalog_changed : event<"CatalogChanged", catalog_facts> {};
 struct catalog_removed : event<"CatalogRemoved", catalog_facts> {};
 struct stock_changed : event<"StockChanged", catalog_facts, for_order> {};
-
-// ---- state
 
 struct removed {
   bool removed = false;
@@ -37,8 +33,6 @@ struct catalog : state<"foodCatalog", name, stock, price, removed> {};
 inline void evolve(catalog& s, const catalog_removed& e) { s = compose<catalog>(e, removed{true}); }
 
 inline bool archived(const catalog& s) { return s.removed; }
-
-// ---- commands
 
 struct register_catalog : command<"register_catalog", name, stock, price> {};
 struct replace_catalog : command<"replace_catalog", name, stock, price> {};
@@ -60,8 +54,6 @@ struct change_catalog : command<"change_catalog", new_offer> {};
 struct remove_catalog : command<"remove_catalog"> {};
 struct take_stock : command<"take_stock", qty, for_order> {};
 struct give_back_stock : command<"give_back_stock", qty, for_order> {};
-
-// ---- rules
 
 result<outcome> decide(const catalog&, const register_catalog&, const given&);  // nothing → catalog_registered
 result<outcome> decide(const catalog&, const replace_catalog&, const given&);   // → catalog_changed

@@ -1,4 +1,4 @@
-#include "behaviors/breakfast/customer.hpp"
+#include "customer.hpp"
 
 namespace crema::breakfast {
 

@@ -5,8 +5,8 @@
 
 #include <optional>
 
-#include "behaviors/breakfast/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::breakfast {
 
@@ -29,15 +29,11 @@ struct own_number {
   static field_list fields() { return {field<&own_number::own_number>("customerid").hide()}; }
 };
 
-// ---- events
-
 using customer_facts = facts<name, contact>;
 
 struct customer_joined : event<"CustomerJoined", customer_facts, own_number> {};
 struct customer_changed : event<"CustomerChanged", customer_facts, own_number> {};
 struct customer_left : event<"CustomerLeft", customer_facts, own_number> {};
-
-// ---- state
 
 struct left {
   bool left = false;
@@ -49,8 +45,6 @@ struct customer : state<"customer", customer_facts, left, own_number> {};
 inline void evolve(customer& s, const customer_left& e) { s = compose<customer>(e, left{true}); }
 
 inline bool archived(const customer& s) { return s.left; }
-
-// ---- commands
 
 struct join : command<"join", customer_facts> {};
 struct replace_customer : command<"replace_customer", customer_facts> {};
@@ -74,8 +68,6 @@ struct change_customer : command<"change_customer", new_contact> {};
 struct leave : command<"leave"> {};
 /// Asked by an order. Changes nothing.
 struct check_customer : command<"check_customer"> {};
-
-// ---- rules
 
 result<outcome> decide(const customer&, const join&, const given&);              // nothing → customer_joined
 result<outcome> decide(const customer&, const replace_customer&, const given&);  // → customer_changed

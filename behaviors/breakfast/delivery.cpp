@@ -1,4 +1,4 @@
-#include "behaviors/breakfast/delivery.hpp"
+#include "delivery.hpp"
 
 namespace crema::breakfast {
 

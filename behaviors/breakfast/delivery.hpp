@@ -3,8 +3,8 @@
 // Pure; called by the delivery's entity, one message at a time.
 #pragma once
 
-#include "behaviors/breakfast/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::breakfast {
 
@@ -22,8 +22,6 @@ struct was_known {
   static field_list fields() { return {field<&was_known::was_known>("wasKnown").hide()}; }
 };
 
-// ---- events
-
 using delivery_facts = facts<order_id, status<delivery_status>>;
 
 struct delivery_ordered : event<"DeliveryOrdered", delivery_facts> {};
@@ -33,8 +31,6 @@ struct delivery_canceled : event<"DeliveryCanceled", delivery_facts, was_known> 
 struct delivery_resumed : event<"DeliveryResumed", delivery_facts> {};
 /// It was sent by mistake, and waits to be sent again.
 struct delivery_put_back : event<"DeliveryPutBack", delivery_facts> {};
-
-// ---- state
 
 struct cancel_notes {
   delivery_status before_cancel{};  ///< to which a cancel that failed goes back
@@ -53,8 +49,6 @@ inline void evolve(delivery& s, const delivery_canceled& e) {
 
 inline bool archived(const delivery& s) { return s.unknown && s.status != delivery_status::canceled; }
 
-// ---- commands
-
 struct prepare_delivery : command<"prepare_delivery"> {};
 struct start_delivery : command<"start_delivery"> {};
 struct complete_delivery : command<"complete_delivery"> {};
@@ -65,8 +59,6 @@ struct start_if_resumed : command<"start_if_resumed"> {};
 struct cancel_delivery : command<"cancel_delivery"> {};
 /// The order's cancel failed after all.
 struct resume_delivery : command<"resume_delivery"> {};
-
-// ---- rules
 
 result<outcome> decide(const delivery&, const prepare_delivery&, const given&);  // nothing → delivery_ordered (→ shipped, by the setting)
 result<outcome> decide(const delivery&, const start_delivery&, const given&);    // Ordered → shipped

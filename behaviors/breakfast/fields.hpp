@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "behaviors/core/record.hpp"
+#include <crema/record.hpp>
 
 namespace crema::breakfast {
 

@@ -1,8 +1,8 @@
-#include "behaviors/breakfast/order.hpp"
+#include "order.hpp"
 
-#include "behaviors/breakfast/catalog.hpp"
-#include "behaviors/breakfast/customer.hpp"
-#include "behaviors/breakfast/pay.hpp"
+#include "catalog.hpp"
+#include "customer.hpp"
+#include "pay.hpp"
 
 namespace crema::breakfast {
 

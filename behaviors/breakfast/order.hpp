@@ -5,9 +5,9 @@
 
 #include <optional>
 
-#include "behaviors/breakfast/delivery.hpp"
-#include "behaviors/breakfast/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "delivery.hpp"
+#include "fields.hpp"
 
 namespace crema::breakfast {
 
@@ -16,26 +16,18 @@ struct reported_status {
   static field_list fields() { return {field<&reported_status::status>("status").means("What the delivery reported last.")}; }
 };
 
-// ---- events
-
 using order_facts = facts<qty, catalog_id, customer_id, reported_status>;
 
 struct ordered : event<"Ordered", order_facts> {};
 struct order_canceled : event<"OrderCancelled", order_facts> {};
 struct order_status_changed : event<"OrderStatusChanged", order_facts> {};
 
-// ---- state
-
 struct order : state<"order", order_facts> {};
-
-// ---- commands
 
 struct place_order : command<"place_order", qty, catalog_id, customer_id> {};
 struct cancel_order : command<"cancel_order"> {};
 /// The delivery has come so far.
 struct note_delivery : command<"note_delivery", status<delivery_status>> {};
-
-// ---- rules
 
 result<outcome> decide(const order&, const place_order&, const given&);    // nothing → asks customer, catalogue, pay → ordered
 result<outcome> decide(const order&, const cancel_order&, const given&);   // not canceled → asks the delivery → order_canceled

@@ -1,4 +1,4 @@
-#include "behaviors/breakfast/pay.hpp"
+#include "pay.hpp"
 
 namespace crema::breakfast {
 

@@ -3,8 +3,8 @@
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
 
-#include "behaviors/breakfast/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::breakfast {
 
@@ -25,25 +25,17 @@ struct amount {
   static field_list fields() { return {field<&amount::amount>("amount").means("Quantity times price.")}; }
 };
 
-// ---- events. The catalogue is where the stock goes back to.
-
 using pay_facts = facts<paid_order, amount, status<pay_status>, hidden<catalog_id>, voided>;
 
 struct paid : event<"Paid", pay_facts> {};
 struct canceled : event<"Cancelled", pay_facts> {};
 
-// ---- state
-
 struct pay : state<"pay", pay_facts> {};
-
-// ---- commands
 
 struct approve_pay : command<"approve_pay", qty, amount, catalog_id> {};
 /// Takes back the payment of an order that failed.
 struct void_pay : command<"void_pay"> {};
 struct cancel_pay : command<"cancel_pay"> {};
-
-// ---- rules
 
 result<outcome> decide(const pay&, const approve_pay&, const given&);  // nothing → paid
 result<outcome> decide(const pay&, const void_pay&, const given&);     // Paid → canceled, as if it had never been

@@ -1,4 +1,4 @@
-#include "behaviors/breakfast/views.hpp"
+#include "views.hpp"
 
 namespace crema::breakfast {
 

@@ -1,14 +1,12 @@
 // What people look at: the customer's orders, and the catalogue as it is offered. Rows carry the order's and the catalogue's number.
 #pragma once
 
-#include "behaviors/breakfast/catalog.hpp"
-#include "behaviors/breakfast/delivery.hpp"
-#include "behaviors/breakfast/order.hpp"
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
+#include "catalog.hpp"
+#include "delivery.hpp"
+#include "order.hpp"
 
 namespace crema::breakfast {
-
-// ---- my_order
 
 struct shown_order {
   std::int64_t order_id = 0;
@@ -31,8 +29,6 @@ struct my_order : row<"myOrder", shown_order, customer_id, shown_catalog, qty, s
 void apply(rows<my_order>&, const ordered&, const event_meta&);
 void apply(rows<my_order>&, const delivery_ordered&, const event_meta&);
 void apply(rows<my_order>&, const delivery_facts&, const event_meta&);
-
-// ---- catalog_view
 
 struct offered_catalog {
   std::int64_t catalog_id = 0;

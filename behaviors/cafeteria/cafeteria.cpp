@@ -1,17 +1,17 @@
-#include "behaviors/cafeteria/cafeteria.hpp"
+#include "cafeteria.hpp"
 
 #include <string>
 #include <utility>
 
-#include "behaviors/cafeteria/customercenter.hpp"
-#include "behaviors/cafeteria/drink.hpp"
-#include "behaviors/cafeteria/menu.hpp"
-#include "behaviors/cafeteria/order.hpp"
-#include "behaviors/cafeteria/payment.hpp"
-#include "behaviors/cafeteria/report.hpp"
-#include "behaviors/cafeteria/sale.hpp"
-#include "behaviors/cafeteria/shop.hpp"
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
+#include "customercenter.hpp"
+#include "drink.hpp"
+#include "menu.hpp"
+#include "order.hpp"
+#include "payment.hpp"
+#include "report.hpp"
+#include "sale.hpp"
+#include "shop.hpp"
 
 namespace crema::cafeteria {
 

@@ -1,7 +1,7 @@
 // The cafeteria: drink orders. Order, payment and sale in one synchronous chain; drink, views and messages in their own time.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 
 namespace crema::cafeteria {
 

@@ -1,4 +1,4 @@
-#include "behaviors/cafeteria/customercenter.hpp"
+#include "customercenter.hpp"
 
 namespace crema::cafeteria {
 

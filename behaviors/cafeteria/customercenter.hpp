@@ -6,14 +6,12 @@
 
 #include <string_view>
 
-#include "behaviors/cafeteria/drink.hpp"
-#include "behaviors/cafeteria/order.hpp"
-#include "behaviors/cafeteria/sale.hpp"
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
+#include "drink.hpp"
+#include "order.hpp"
+#include "sale.hpp"
 
 namespace crema::cafeteria {
-
-// ---- mypage: how far the customer's order has come
 
 enum class mypage_status : std::uint8_t { ordered, receipted, made, order_canceled, handed_over };
 constexpr auto texts(mypage_status) { return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver"); }
@@ -34,13 +32,11 @@ void apply(rows<mypage>&, const made&, const event_meta&);
 void apply(rows<mypage>&, const put_back&, const event_meta&);
 void apply(rows<mypage>&, const handed_over&, const event_meta&);
 
-// ---- orderinfo: what the barista works from
-
 struct orderinfo : row<"orderinfo", order_id, phone_number, product_name, qty, status<drink_status>> {};
 
 void apply(rows<orderinfo>&, const drink_facts&, const event_meta&);
 
-// ---- sale_page: the ledger. What was counted and taken back, with the running sum
+// sale_page: the ledger. What was counted and taken back, with the running sum
 
 /// By phone number and month: how the ledger finds its last row.
 inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";

@@ -1,4 +1,4 @@
-#include "behaviors/cafeteria/drink.hpp"
+#include "drink.hpp"
 
 namespace crema::cafeteria {
 

@@ -3,8 +3,8 @@
 // Pure; called by the drink's entity, one message at a time.
 #pragma once
 
-#include "behaviors/cafeteria/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 
@@ -16,8 +16,6 @@ struct was_known {
   bool was_known = false;
   static field_list fields() { return {field<&was_known::was_known>("wasKnown").hide()}; }
 };
-
-// ---- events. Each carries the drink as it then is.
 
 using drink_facts = facts<order_id, phone_number, product_name, qty, create_time, status<drink_status>>;
 
@@ -32,11 +30,9 @@ struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known> {};
 /// The drink stays as it is; the order must take its cancel back.
 struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>> {};
 
-// ---- state. Its cancel_attempt is the last one that was answered with cancel_failed.
+// state. Its cancel_attempt is the last one that was answered with cancel_failed.
 
 struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>> {};
-
-// ---- commands
 
 struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty, hidden<contact>> {};
 struct receipt_drink : command<"receipt_drink"> {};
@@ -45,8 +41,6 @@ struct put_back_drink : command<"put_back_drink"> {};
 struct hand_over_drink : command<"hand_over_drink"> {};
 /// The customer canceled the order. Carries the order, so that the cancel can come before the drink itself.
 struct cancel_drink : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt> {};
-
-// ---- rules
 
 result<outcome> decide(const drink&, const make_drink&, const given&);       // nothing → drink_ordered
 result<outcome> decide(const drink&, const receipt_drink&, const given&);    // PaymentApproved → receipted

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "behaviors/core/record.hpp"
-#include "behaviors/core/text.hpp"
+#include <crema/record.hpp>
+#include <crema/text.hpp>
 
 namespace crema::cafeteria {
 

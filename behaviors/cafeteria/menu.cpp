@@ -1,6 +1,5 @@
-#include "behaviors/cafeteria/menu.hpp"
-
-#include "behaviors/core/json.hpp"
+#include "menu.hpp"
+#include <crema/text.hpp>
 
 namespace crema::cafeteria {
 

@@ -3,7 +3,7 @@
 // Pure; called by the product's entity, one message at a time.
 #pragma once
 
-#include "behaviors/cafeteria/order.hpp"
+#include "order.hpp"
 
 namespace crema::cafeteria {
 
@@ -39,27 +39,19 @@ struct product_changes {
   }
 };
 
-// ---- events
-
 using product_facts = facts<product_name, price, sold_out>;
 
 struct product_added : event<"ProductAdded", product_facts> {};
 struct product_changed : event<"ProductChanged", product_facts> {};
 struct product_removed : event<"ProductRemoved", product_facts, off_menu> {};
 
-// ---- state
-
 struct product : state<"product", product_facts, off_menu> {};
 
 inline bool archived(const product& s) { return s.off_menu; }
 
-// ---- commands
-
 struct add_product : command<"add_product", product_facts> {};
 struct change_product : command<"change_product", product_changes> {};
 struct remove_product : command<"remove_product"> {};
-
-// ---- rules
 
 result<outcome> decide(const product&, const add_product&, const given&);     // a new name → product_added
 result<outcome> decide(const product&, const change_product&, const given&);  // → product_changed

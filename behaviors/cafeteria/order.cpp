@@ -1,7 +1,7 @@
-#include "behaviors/cafeteria/order.hpp"
+#include "order.hpp"
 
-#include "behaviors/cafeteria/menu.hpp"
-#include "behaviors/cafeteria/payment.hpp"
+#include "menu.hpp"
+#include "payment.hpp"
 
 namespace crema::cafeteria {
 

@@ -3,15 +3,15 @@
 // Pure; called by the order's entity, one message at a time.
 #pragma once
 
-#include "behaviors/cafeteria/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 
 enum class order_status : std::uint8_t { ordered, order_canceled };
 constexpr auto texts(order_status) { return one_of("Ordered", "OrderCanceled"); }
 
-// ---- events. Each carries the order as it then is: the event feed shows it whole.
+// events. Each carries the order as it then is: the event feed shows it whole.
 
 using order_facts = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
 
@@ -19,17 +19,11 @@ struct ordered : event<"Ordered", order_facts, hidden<contact>> {};
 struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>> {};
 struct order_cancel_reverted : event<"OrderCancelReverted", order_facts> {};
 
-// ---- state
-
 struct order : state<"order", order_facts, cancel_attempt, hidden<contact>> {};
-
-// ---- commands
 
 struct place_order : command<"place_order", phone_number, product_name, qty, amt, contact> {};
 struct cancel_order : command<"cancel_order"> {};
 struct revert_cancel : command<"revert_cancel", order_id, cancel_attempt> {};
-
-// ---- rules
 
 result<outcome> decide(const order&, const place_order&, const given&);    // nothing → asks approve_payment → ordered
 result<outcome> decide(const order&, const cancel_order&, const given&);   // Ordered → order_canceled; OrderCanceled → nothing changes

@@ -1,8 +1,7 @@
-#include "behaviors/cafeteria/payment.hpp"
+#include "payment.hpp"
 
-#include "behaviors/cafeteria/sale.hpp"
-#include "behaviors/cafeteria/shop.hpp"
-#include "behaviors/core/json.hpp"
+#include "sale.hpp"
+#include "shop.hpp"
 
 namespace crema::cafeteria {
 

@@ -3,22 +3,20 @@
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
 
-#include "behaviors/cafeteria/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 
 enum class payment_status : std::uint8_t { payment_approved, payment_canceled };
 constexpr auto texts(payment_status) { return one_of("PaymentApproved", "PaymentCanceled"); }
 
-// ---- events
-
 using payment_facts = facts<order_id, phone_number, product_name, qty, amt, yyyymm, create_time, status<payment_status>>;
 
 struct payment_approved : event<"PaymentApproved", payment_facts, day_of_month, hidden<contact>> {};
 struct payment_canceled : event<"PaymentCanceled", payment_facts, voided, day_of_month> {};
 
-// ---- state. What is hidden is for the ledger, and for the sale from which a cancel takes the amount.
+// state. What is hidden is for the ledger, and for the sale from which a cancel takes the amount.
 
 struct payment : state<"payment", order_id, phone_number, amt, create_time, status<payment_status>, hidden<product_name>, hidden<qty>,
                        hidden<yyyymm>, voided, day_of_month> {};
@@ -26,15 +24,11 @@ struct payment : state<"payment", order_id, phone_number, amt, create_time, stat
 // A voided payment may be approved afresh: an order that was never recorded may leave its number to the next one.
 inline void evolve(payment& s, const payment_approved& e) { s = compose<payment>(e, voided{false}); }
 
-// ---- commands
-
 struct approve_payment : command<"approve_payment", order_id, phone_number, product_name, qty, amt, hidden<contact>> {};
 /// The order's chain failed after this payment stood: as if it had never been.
 struct void_payment : command<"void_payment", order_id> {};
 /// The customer's cancel went through: the payment stays to be seen, as canceled.
 struct cancel_payment : command<"cancel_payment", order_id> {};
-
-// ---- rules
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → asks count_sale → payment_approved
 result<outcome> decide(const payment&, const void_payment&, const given&);     // PaymentApproved → payment_canceled, and archived

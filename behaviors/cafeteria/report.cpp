@@ -1,7 +1,7 @@
-#include "behaviors/cafeteria/report.hpp"
+#include "report.hpp"
 
-#include "behaviors/cafeteria/shop.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/saturating_add.hpp>
+#include "shop.hpp"
 
 namespace crema::cafeteria {
 

@@ -3,8 +3,8 @@
 // A cancel counts on the day of its order, as the sale does. So the total of a month is the sum of all its sales.
 #pragma once
 
-#include "behaviors/cafeteria/payment.hpp"
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
+#include "payment.hpp"
 
 namespace crema::cafeteria {
 

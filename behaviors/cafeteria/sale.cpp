@@ -1,4 +1,4 @@
-#include "behaviors/cafeteria/sale.hpp"
+#include "sale.hpp"
 
 namespace crema::cafeteria {
 

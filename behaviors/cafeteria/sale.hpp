@@ -7,8 +7,8 @@
 #include <limits>
 #include <string_view>
 
-#include "behaviors/cafeteria/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 
@@ -26,14 +26,10 @@ struct counted_orders {
   static field_list fields() { return {field<&counted_orders::orders>("orders").hide()}; }
 };
 
-// ---- events. sum_amt is the sum after the event.
-
 using sale_facts = facts<order_id, phone_number, product_name, amt, yyyymm, sum_amt>;
 
 struct sale_counted : event<"SaleCounted", sale_facts> {};
 struct sale_uncounted : event<"SaleUncounted", sale_facts, voided> {};
-
-// ---- state
 
 struct sale : state<"sale", phone_number, yyyymm, sum_amt, counted_orders> {};
 
@@ -49,12 +45,8 @@ inline bool archived(const sale& s) { return s.orders == 0; }
 /// The text under which a sale is found: phone number, then month. The month's width is fixed, so no two pairs make one text.
 std::string sale_key(std::string_view phone_number, std::string_view yyyymm);
 
-// ---- commands
-
 struct count_sale : command<"count_sale", order_id, phone_number, product_name, yyyymm, amt> {};
 struct uncount_sale : command<"uncount_sale", order_id, phone_number, product_name, yyyymm, amt, voided> {};
-
-// ---- rules
 
 result<outcome> decide(const sale&, const count_sale&, const given&);    // → sale_counted
 result<outcome> decide(const sale&, const uncount_sale&, const given&);  // → sale_uncounted

@@ -1,10 +1,9 @@
-#include "behaviors/cafeteria/shop.hpp"
+#include "shop.hpp"
 
 #include <algorithm>
 #include <chrono>
 
-#include "behaviors/cafeteria/order.hpp"
-#include "behaviors/core/json.hpp"
+#include "order.hpp"
 
 namespace crema::cafeteria {
 

@@ -3,8 +3,8 @@
 // Pure; called by the shop's entity, one message at a time.
 #pragma once
 
-#include "behaviors/cafeteria/fields.hpp"
-#include "behaviors/core/decider.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::cafeteria {
 

@@ -1,4 +1,4 @@
-#include "behaviors/hotel/alarm.hpp"
+#include "alarm.hpp"
 
 namespace crema::hotel {
 

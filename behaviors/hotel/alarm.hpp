@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/hotel/fields.hpp"
+#include <crema/declaration.hpp>
+#include "fields.hpp"
 
 namespace crema::hotel {
 
@@ -35,28 +35,18 @@ struct create_time {
   static field_list fields() { return {field<&create_time::create_time>("createTime")}; }
 };
 
-// ---- events
-
 using alarm_facts = facts<book_id, message_to, message_text, create_time>;
 
 struct notified : event<"Notified", alarm_facts, hidden<booking>, told_step> {};
 
-// ---- state: what was told last
-
 struct alarm : state<"alarm", alarm_facts, told_step> {};
-
-// ---- commands
 
 struct send_alarm : command<"send_alarm", booking, book_id, message_to, told_step> {};
 
 /// One alarm for each booking and receiver.
 std::string alarm_key(const send_alarm&);
 
-// ---- rules
-
 result<outcome> decide(const alarm&, const send_alarm&, const given&);  // → notified, for each step up to this one that was not told yet
-
-// ---- view
 
 struct sent_notification : row<"sentNotification", alarm_facts> {};
 

@@ -1,11 +1,10 @@
-#include "behaviors/hotel/book.hpp"
+#include "book.hpp"
 
 #include <chrono>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/hotel/calendar.hpp"
-#include "behaviors/hotel/pay.hpp"
-#include "behaviors/hotel/room.hpp"
+#include "calendar.hpp"
+#include "pay.hpp"
+#include "room.hpp"
 
 namespace crema::hotel {
 

@@ -3,9 +3,9 @@
 // Pure; called by the booking's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/core/sender.hpp"
-#include "behaviors/hotel/fields.hpp"
+#include <crema/decider.hpp>
+#include <crema/sender.hpp>
+#include "fields.hpp"
 
 namespace crema::hotel {
 
@@ -18,23 +18,15 @@ struct in_calendar {
   static field_list fields() { return {field<&in_calendar::in_calendar>("inCalendar").hide()}; }
 };
 
-// ---- events
-
 using book_facts = facts<book_id, room_id, price, host_id, guest_id, start_date, end_date, status<book_status>, in_calendar>;
 
 struct booked : event<"Booked", book_facts> {};
 struct book_canceled : event<"BookCanceled", book_facts> {};
 
-// ---- state
-
 struct book : state<"book", book_facts> {};
-
-// ---- commands
 
 struct place_booking : command<"place_booking", book_id_if_any, room_id, price, host_id, guest_id, start_date, end_date, sender> {};
 struct cancel_booking : command<"cancel_booking", sender> {};
-
-// ---- rules
 
 result<outcome> decide(const book&, const place_booking&, const given&);   // nothing → asks room, calendar, pay → booked
 result<outcome> decide(const book&, const cancel_booking&, const given&);  // Booked → book_canceled

@@ -1,9 +1,7 @@
-#include "behaviors/hotel/calendar.hpp"
+#include "calendar.hpp"
 
 #include <algorithm>
 #include <charconv>
-
-#include "behaviors/core/json.hpp"
 
 namespace crema::hotel {
 

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/hotel/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::hotel {
 
@@ -28,12 +28,8 @@ struct reserved_on {
   static field_list fields() { return {field<&reserved_on::reserved_on>("reservedOn").hide()}; }
 };
 
-// ---- events
-
 struct stay_reserved : event<"StayReserved", room_id, booking, start_date, end_date, reserved_on> {};
 struct stay_released : event<"StayReleased", room_id, booking> {};
-
-// ---- state
 
 struct calendar : state<"calendar", room_id, stays> {};
 
@@ -42,12 +38,8 @@ void evolve(calendar&, const stay_released&);
 
 std::string calendar_key(std::int64_t room_id);
 
-// ---- commands
-
 struct reserve_stay : command<"reserve_stay", room_id, booking, start_date, end_date> {};
 struct release_stay : command<"release_stay", room_id, booking, end_date> {};
-
-// ---- rules
 
 /// Whether the day of departure has passed.
 bool is_over(calendar_date end, const given& g);

@@ -1,15 +1,15 @@
-#include "behaviors/hotel/hotel.hpp"
+#include "hotel.hpp"
 
 #include <string>
 #include <utility>
 
-#include "behaviors/core/system_builder.hpp"
-#include "behaviors/hotel/alarm.hpp"
-#include "behaviors/hotel/book.hpp"
-#include "behaviors/hotel/calendar.hpp"
-#include "behaviors/hotel/mypage.hpp"
-#include "behaviors/hotel/pay.hpp"
-#include "behaviors/hotel/room.hpp"
+#include <crema/system_builder.hpp>
+#include "alarm.hpp"
+#include "book.hpp"
+#include "calendar.hpp"
+#include "mypage.hpp"
+#include "pay.hpp"
+#include "room.hpp"
 
 namespace crema::hotel {
 

@@ -1,7 +1,7 @@
 // Hotel booking: a booking and its payment in one synchronous chain; what guest and host are told and see in its own time.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 
 namespace crema::hotel {
 

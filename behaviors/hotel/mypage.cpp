@@ -1,4 +1,4 @@
-#include "behaviors/hotel/mypage.hpp"
+#include "mypage.hpp"
 
 namespace crema::hotel {
 

@@ -1,9 +1,9 @@
 // What guest and host look at: one row a booking, under the booking's number.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/hotel/book.hpp"
-#include "behaviors/hotel/pay.hpp"
+#include <crema/declaration.hpp>
+#include "book.hpp"
+#include "pay.hpp"
 
 namespace crema::hotel {
 

@@ -1,4 +1,4 @@
-#include "behaviors/hotel/pay.hpp"
+#include "pay.hpp"
 
 namespace crema::hotel {
 

@@ -3,33 +3,25 @@
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/hotel/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::hotel {
 
 enum class pay_status : std::uint8_t { approved, canceled };
 constexpr auto texts(pay_status) { return one_of("PayApproved", "PayCanceled"); }
 
-// ---- events
-
 using pay_facts = facts<paid_stay, status<pay_status>, voided>;
 
 struct payment_approved : event<"PaymentApproved", pay_facts> {};
 struct payment_canceled : event<"PaymentCanceled", pay_facts> {};
 
-// ---- state
-
 struct payment : state<"payment", pay_facts> {};
-
-// ---- commands
 
 struct approve_payment : command<"approve_payment", paid_stay> {};
 /// Takes back the payment of a booking that failed.
 struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
-
-// ---- rules
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → payment_approved
 result<outcome> decide(const payment&, const void_payment&, const given&);     // PayApproved → payment_canceled, as if it had never been

@@ -1,4 +1,4 @@
-#include "behaviors/hotel/room.hpp"
+#include "room.hpp"
 
 namespace crema::hotel {
 

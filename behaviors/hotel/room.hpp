@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/hotel/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::hotel {
 
@@ -24,25 +24,17 @@ struct must_be_registered {
   static field_list fields() { return {field<&must_be_registered::must_be_registered>("mustBeRegistered")}; }
 };
 
-// ---- events
-
 using room_facts = facts<price, host_id, room_name, status<room_status>>;
 
 struct room_registered : event<"RoomRegistered", room_facts> {};
 struct room_removed : event<"RoomRemoved", room_facts> {};
 
-// ---- state
-
 struct room : state<"room", room_facts> {};
-
-// ---- commands
 
 struct register_room : command<"register_room", price, host_id, room_name> {};
 struct remove_room : command<"remove_room"> {};
 /// Asked by a booking, which wants to know whether the room can be booked, and whose it is. Changes nothing.
 struct check_room : command<"check_room", must_be_registered> {};
-
-// ---- rules
 
 result<outcome> decide(const room&, const register_room&, const given&);  // nothing → room_registered
 result<outcome> decide(const room&, const remove_room&, const given&);    // Registered → room_removed

@@ -1,4 +1,4 @@
-#include "behaviors/preorder/fields.hpp"
+#include "fields.hpp"
 
 namespace crema::preorder {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/record.hpp"
+#include <crema/record.hpp>
 
 namespace crema::preorder {
 

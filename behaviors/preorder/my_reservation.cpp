@@ -1,4 +1,4 @@
-#include "behaviors/preorder/my_reservation.hpp"
+#include "my_reservation.hpp"
 
 namespace crema::preorder {
 

@@ -1,10 +1,10 @@
 // What the user looks at: one row a reservation, under its number, with its payment and receipt. Cancelled ones stay.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/preorder/payment.hpp"
-#include "behaviors/preorder/receipt.hpp"
-#include "behaviors/preorder/reservation.hpp"
+#include <crema/declaration.hpp>
+#include "payment.hpp"
+#include "receipt.hpp"
+#include "reservation.hpp"
 
 namespace crema::preorder {
 

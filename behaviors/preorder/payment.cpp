@@ -1,4 +1,4 @@
-#include "behaviors/preorder/payment.hpp"
+#include "payment.hpp"
 
 namespace crema::preorder {
 

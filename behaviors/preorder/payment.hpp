@@ -3,35 +3,27 @@
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/preorder/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::preorder {
 
 enum class payment_status : std::uint8_t { paid, cancelled };
 constexpr auto texts(payment_status) { return one_of("paid", "payment_cancelled"); }
 
-// ---- events. Nobody is told of a voided payment.
-
 using payment_facts = facts<reservation_id, user_id, product, card_no, status<payment_status>, created_at, modified_at, voided>;
 
 struct payment_created : event<"PaymentCreated", payment_facts> {};
 struct payment_cancelled : event<"PaymentCancelled", payment_facts> {};
 
-// ---- state
-
 struct payment : state<"payment", payment_facts> {};
 
 inline bool archived(const payment& s) { return s.status == payment_status::cancelled; }
-
-// ---- commands
 
 struct pay_reservation : command<"pay_reservation", reservation_id, user_id, product, card_no> {};
 /// Takes back the payment of a reservation that failed.
 struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
-
-// ---- rules
 
 result<outcome> decide(const payment&, const pay_reservation&, const given&);  // nothing → payment_created
 result<outcome> decide(const payment&, const void_payment&, const given&);     // paid → payment_cancelled, as if it had never been

@@ -1,12 +1,12 @@
-#include "behaviors/preorder/preorder.hpp"
+#include "preorder.hpp"
 
 #include <utility>
 
-#include "behaviors/core/system_builder.hpp"
-#include "behaviors/preorder/my_reservation.hpp"
-#include "behaviors/preorder/payment.hpp"
-#include "behaviors/preorder/receipt.hpp"
-#include "behaviors/preorder/reservation.hpp"
+#include <crema/system_builder.hpp>
+#include "my_reservation.hpp"
+#include "payment.hpp"
+#include "receipt.hpp"
+#include "reservation.hpp"
 
 namespace crema::preorder {
 

@@ -1,7 +1,7 @@
 // Smartphone pre-reservation: a reservation and its payment in one synchronous chain; the receipt and the view in their own time.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 
 namespace crema::preorder {
 

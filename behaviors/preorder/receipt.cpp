@@ -1,4 +1,4 @@
-#include "behaviors/preorder/receipt.hpp"
+#include "receipt.hpp"
 
 namespace crema::preorder {
 

@@ -5,8 +5,8 @@
 
 #include <chrono>
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/preorder/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::preorder {
 
@@ -33,26 +33,18 @@ struct expected_delivery_at {
   }
 };
 
-// ---- events
-
 using receipt_facts =
     facts<payment_id, reservation_id, user_id, product, status<receipt_status>, expected_delivery_at, created_at, modified_at>;
 
 struct receipt_created : event<"ReceiptCreated", receipt_facts> {};
 struct receipt_cancelled : event<"ReceiptCancelled", receipt_facts> {};
 
-// ---- state
-
 struct receipt : state<"receipt", receipt_facts> {};
 
 inline bool archived(const receipt& s) { return s.status == receipt_status::cancelled; }
 
-// ---- commands
-
 struct issue_receipt : command<"issue_receipt", payment_id, reservation_id, user_id, product, paid_at> {};
 struct cancel_receipt : command<"cancel_receipt"> {};
-
-// ---- rules
 
 result<outcome> decide(const receipt&, const issue_receipt&, const given&);   // nothing → receipt_created
 result<outcome> decide(const receipt&, const cancel_receipt&, const given&);  // issued → receipt_cancelled

@@ -1,10 +1,10 @@
-#include "behaviors/preorder/reservation.hpp"
+#include "reservation.hpp"
 
 #include <algorithm>
 
-#include "behaviors/preorder/payment.hpp"
-#include "behaviors/preorder/phones.hpp"
-#include "behaviors/preorder/receipt.hpp"
+#include "payment.hpp"
+#include "phones.hpp"
+#include "receipt.hpp"
 
 namespace crema::preorder {
 

@@ -3,9 +3,9 @@
 // Pure; called by the reservation's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/core/sender.hpp"
-#include "behaviors/preorder/fields.hpp"
+#include <crema/decider.hpp>
+#include <crema/sender.hpp>
+#include "fields.hpp"
 
 namespace crema::preorder {
 
@@ -24,20 +24,14 @@ struct cancel_notes {
   }
 };
 
-// ---- events
-
 using reservation_facts = facts<user_id, user_address, product, card_no, reservation_status, created_at, modified_at, cancel_notes>;
 
 struct reservation_created : event<"ReservationCreated", reservation_facts> {};
 struct reservation_cancelled : event<"ReservationCancelled", reservation_facts> {};
 
-// ---- state
-
 struct reservation : state<"preReservation", reservation_facts> {};
 
 inline bool archived(const reservation& s) { return s.cancelled; }
-
-// ---- commands
 
 struct wanted_status {
   std::string status = "order";
@@ -46,8 +40,6 @@ struct wanted_status {
 
 struct reserve : command<"reserve", user_id, user_address, product, card_no, wanted_status, sender> {};
 struct cancel_reservation : command<"cancel_reservation", sender> {};
-
-// ---- rules
 
 result<outcome> decide(const reservation&, const reserve&, const given&);  // nothing → asks the payment → reservation_created
 result<outcome> decide(const reservation&, const cancel_reservation&, const given&);  // → reservation_cancelled

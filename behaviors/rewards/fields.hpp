@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "behaviors/core/record.hpp"
+#include <crema/record.hpp>
 
 namespace crema::rewards {
 

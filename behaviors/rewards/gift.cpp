@@ -1,4 +1,4 @@
-#include "behaviors/rewards/gift.hpp"
+#include "gift.hpp"
 
 namespace crema::rewards {
 

@@ -3,22 +3,18 @@
 // Pure; called by the gift's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/rewards/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::rewards {
 
 enum class gift_status : std::uint8_t { exchanged };
 constexpr auto texts(gift_status) { return one_of("Exchanged."); }
 
-// ---- events
-
 using gift_facts = facts<wallet_id, status<gift_status>>;
 
 struct gift_exchanged : event<"GiftExchanged", gift_facts> {};
 struct gift_returned : event<"GiftReturned", gift_facts> {};
-
-// ---- state
 
 /// Of an exchange that failed: not in the collection.
 struct returned {
@@ -33,13 +29,9 @@ inline void evolve(gift& s, const gift_returned& e) { s = compose<gift>(e, retur
 
 inline bool archived(const gift& s) { return s.returned; }
 
-// ---- commands
-
 struct exchange_gift : command<"exchange_gift", wallet_id> {};
 /// Takes back the gift of an exchange that failed.
 struct return_gift : command<"return_gift"> {};
-
-// ---- rules
 
 result<outcome> decide(const gift&, const exchange_gift&, const given&);  // nothing → gift_exchanged
 result<outcome> decide(const gift&, const return_gift&, const given&);    // exchanged → gift_returned

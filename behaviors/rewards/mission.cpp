@@ -1,4 +1,4 @@
-#include "behaviors/rewards/mission.hpp"
+#include "mission.hpp"
 
 namespace crema::rewards {
 

@@ -3,31 +3,23 @@
 // Pure; called by the mission's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/rewards/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::rewards {
 
 enum class mission_status : std::uint8_t { achieved };
 constexpr auto texts(mission_status) { return one_of("Achieved"); }
 
-// ---- events
-
 using mission_facts = facts<customer_id, reward_if_any, status<mission_status>>;
 
 struct mission_achieved : event<"MissionAchieved", mission_facts> {};
 struct mission_rewarded : event<"MissionRewarded", mission_facts> {};
 
-// ---- state
-
 struct mission : state<"mission", mission_facts> {};
-
-// ---- commands
 
 struct achieve_mission : command<"achieve_mission", customer_id, status<mission_status>> {};
 struct reward_mission : command<"reward_mission", reward_id> {};
-
-// ---- rules
 
 result<outcome> decide(const mission&, const achieve_mission&, const given&);  // nothing → mission_achieved
 result<outcome> decide(const mission&, const reward_mission&, const given&);   // no reward yet → mission_rewarded

@@ -1,4 +1,4 @@
-#include "behaviors/rewards/mypage.hpp"
+#include "mypage.hpp"
 
 namespace crema::rewards {
 

@@ -1,11 +1,11 @@
 // What the customer looks at: one row a mission, under the mission's number, to which the reward, the wallet and the gift are added.
 #pragma once
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/rewards/gift.hpp"
-#include "behaviors/rewards/mission.hpp"
-#include "behaviors/rewards/reward.hpp"
-#include "behaviors/rewards/wallet.hpp"
+#include <crema/declaration.hpp>
+#include "gift.hpp"
+#include "mission.hpp"
+#include "reward.hpp"
+#include "wallet.hpp"
 
 namespace crema::rewards {
 

@@ -1,4 +1,4 @@
-#include "behaviors/rewards/reward.hpp"
+#include "reward.hpp"
 
 namespace crema::rewards {
 

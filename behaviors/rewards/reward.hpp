@@ -3,31 +3,23 @@
 // Pure; called by the reward's entity, one message at a time.
 #pragma once
 
-#include "behaviors/core/decider.hpp"
-#include "behaviors/rewards/fields.hpp"
+#include <crema/decider.hpp>
+#include "fields.hpp"
 
 namespace crema::rewards {
 
 enum class reward_status : std::uint8_t { allocated, exchanged };
 constexpr auto texts(reward_status) { return one_of("RewardAllocated", "RewardExchanged"); }
 
-// ---- events
-
 using reward_facts = facts<mission_id, customer_id, status<reward_status>>;
 
 struct reward_allocated : event<"RewardAllocated", reward_facts> {};
 struct reward_exchanged : event<"RewardExchanged", reward_facts> {};
 
-// ---- state
-
 struct reward : state<"reward", reward_facts> {};
-
-// ---- commands
 
 struct allocate_reward : command<"allocate_reward", mission_id, customer_id> {};
 struct exchange_reward : command<"exchange_reward"> {};
-
-// ---- rules
 
 result<outcome> decide(const reward&, const allocate_reward&, const given&);  // nothing → reward_allocated
 result<outcome> decide(const reward&, const exchange_reward&, const given&);  // RewardAllocated → reward_exchanged

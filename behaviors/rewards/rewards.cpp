@@ -1,13 +1,13 @@
-#include "behaviors/rewards/rewards.hpp"
+#include "rewards.hpp"
 
 #include <utility>
 
-#include "behaviors/core/system_builder.hpp"
-#include "behaviors/rewards/gift.hpp"
-#include "behaviors/rewards/mission.hpp"
-#include "behaviors/rewards/mypage.hpp"
-#include "behaviors/rewards/reward.hpp"
-#include "behaviors/rewards/wallet.hpp"
+#include <crema/system_builder.hpp>
+#include "gift.hpp"
+#include "mission.hpp"
+#include "mypage.hpp"
+#include "reward.hpp"
+#include "wallet.hpp"
 
 namespace crema::rewards {
 

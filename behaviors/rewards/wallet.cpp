@@ -1,6 +1,6 @@
-#include "behaviors/rewards/wallet.hpp"
+#include "wallet.hpp"
 
-#include "behaviors/rewards/gift.hpp"
+#include "gift.hpp"
 
 namespace crema::rewards {
 

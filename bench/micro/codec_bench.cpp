@@ -2,6 +2,7 @@
 #include <benchmark/benchmark.h>
 
 #include "bench/micro/orders.hpp"
+#include "core/codec.hpp"
 
 namespace {
 

@@ -23,11 +23,11 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/store_readers.hpp"
-#include "behaviors/core/front_door.hpp"
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"
 #include "cluster/door/node_requests.hpp"
 #include "cluster/door/shard_reader.hpp"
+#include "core/ports/front_door.hpp"
 
 namespace crema::cluster {
 

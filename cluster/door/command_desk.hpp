@@ -16,10 +16,11 @@
 #include <string>
 
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/completion.hpp"
-#include "behaviors/core/front_door.hpp"
 #include "cluster/door/client_sessions.hpp"
 #include "cluster/door/forwarded.hpp"
+#include "core/codec.hpp"
+#include "core/completion.hpp"
+#include "core/ports/front_door.hpp"
 
 namespace crema::cluster {
 

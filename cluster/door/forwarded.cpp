@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

@@ -13,9 +13,10 @@
 #include <vector>
 
 #include "actors/runtime/message_batch.hpp"
-#include "behaviors/core/front_door.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/door/client_sessions.hpp"
+#include "core/codec.hpp"
+#include "core/ports/front_door.hpp"
 
 namespace crema::cluster {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 
 namespace crema::cluster {
 

@@ -14,10 +14,11 @@
 #include <string>
 #include <vector>
 
+#include <crema/declaration.hpp>
+#include <crema/result.hpp>
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/result.hpp"
 #include "cluster/links/links.hpp"
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

@@ -1,6 +1,7 @@
 #include "cluster/door/node_requests.hpp"
 
 #include <utility>
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

@@ -15,8 +15,9 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/front_door.hpp"
 #include "cluster/door/forwarded.hpp"
+#include "core/codec.hpp"
+#include "core/ports/front_door.hpp"
 
 namespace crema::cluster {
 

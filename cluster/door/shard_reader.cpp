@@ -16,6 +16,7 @@
 #include "actors/store_readers.hpp"
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/tables/homes.hpp"

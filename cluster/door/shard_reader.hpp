@@ -19,6 +19,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "cluster/door/forwarded.hpp"
+#include "core/codec.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
@@ -54,11 +55,9 @@ class shard_reader final : public storage::store {
 
   bool is_here() const { return parts_.replica.is_there(); }
 
-  // ---- linearizable, and nobody waits. `done` is called once, on any thread
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
   void fetch_references(std::function<void(result<actors::reference_data::tables>)> done);
 
-  // ---- these wait
   result<page> ask_for(const page_query& wanted) const;
   /// As storage::homes::list_old() has them.
   std::string old_numbers() const;

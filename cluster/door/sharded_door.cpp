@@ -7,7 +7,7 @@
 #include <mutex>
 #include <utility>
 
-#include "behaviors/core/placement.hpp"
+#include <crema/placement.hpp>
 #include "cluster/door/command_desk.hpp"
 #include "storage/directory/data_directory.hpp"
 

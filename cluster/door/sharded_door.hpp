@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "storage/tables/homes.hpp"
 
 namespace crema::cluster {

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/result.hpp"
+#include <crema/result.hpp>
 
 namespace crema::cluster {
 

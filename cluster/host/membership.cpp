@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/placement.hpp"
-#include "behaviors/core/result.hpp"
+#include <crema/placement.hpp>
+#include <crema/result.hpp>
 #include "cluster/host/host_messages.hpp"
 #include "cluster/replica.hpp"
 

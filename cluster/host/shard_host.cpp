@@ -9,6 +9,7 @@
 
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
@@ -169,8 +170,6 @@ void shard_host::post(std::function<void()> work, bool is_urgent) {
   }
   process::wake_batch::wake(&changed_, gate_.guard([this] { changed_.notify_one(); }));
 }
-
-// ---- the replica's thread
 
 void shard_host::run() try {
   static const auto first_tick = steady_clock::now();  // of this process: shards that tick together share wake-ups and writes
@@ -366,8 +365,6 @@ void shard_host::learn(const std::string& name, const node_row& row) {
   links_->remove_peer(row.address);  // a node that joins knows others by their addresses only
 }
 
-// ---- messages
-
 // On the links' thread: what needs nothing of the replica's, which may be waiting for the disk.
 bool shard_host::take_at_once(const std::string& node, std::uint32_t channel, const std::string& message) {
   const auto entered = gate_.enter();
@@ -523,8 +520,6 @@ bool shard_host::takes_requests() const {
   return has_done_its_part_;
 }
 
-// ---- what others want of the replica
-
 void shard_host::await_linearizable(read_handler go) {
   if (since_boot_ms() < lease_until_ms_) {
     lease_wanted_ = true;
@@ -611,8 +606,6 @@ void shard_host::show_metrics() {
     load.set(static_cast<double>(reports_[parts_.owner.node].of.load_permille) / 1000);
   });
 }
-
-// ---- the actors' thread
 
 void shard_host::follow_lead() {
   running_actors actors;

@@ -50,6 +50,7 @@
 #include "cluster/host/state_comparison.hpp"
 #include "cluster/links/links.hpp"
 #include "cluster/replica.hpp"
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

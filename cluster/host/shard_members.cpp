@@ -21,8 +21,6 @@ constexpr auto news_are_old = 1s;  // each announcement is answered by some, at 
 
 }  // namespace
 
-// ---- members
-
 // All nodes were told of each other, or hear of each other here.
 void shard_host::seek_cluster() {
   const auto now = steady_clock::now();
@@ -158,8 +156,6 @@ void shard_host::look_at_hand_over() {
   over->done(rejection::outcome_unknown("The node did not take over in time"));
 }
 
-// ---- equal states
-
 // The leader asks for one piece after the other.
 void shard_host::compare_states() {
   const auto now = steady_clock::now();
@@ -233,8 +229,6 @@ void shard_host::renew(const renewal& r) {
   if (!moved) return;
   for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
 }
-
-// ---- nodes without a replica
 
 shard_news shard_host::own_news() const {
   const auto history = storage::find_history(replica_->state()).value_or("");

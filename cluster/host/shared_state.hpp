@@ -8,7 +8,7 @@
 #include <shared_mutex>
 #include <stop_token>
 
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {

@@ -9,6 +9,7 @@
 #include <boost/asio/write.hpp>
 #include <charconv>
 #include <utility>
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

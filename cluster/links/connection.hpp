@@ -25,6 +25,7 @@
 
 #include "cluster/links/frame.hpp"
 #include "cluster/links/links.hpp"
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

@@ -13,6 +13,7 @@
 #include "base/telemetry/log.hpp"
 #include "cluster/links/connection.hpp"
 #include "cluster/links/frame.hpp"
+#include "core/codec.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 #include <utility>
+#include "core/codec.hpp"
 
 namespace crema::cluster {
 

@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/placement.hpp"
+#include <crema/placement.hpp>
 #include "cluster/settings.hpp"
 
 namespace crema::cluster {

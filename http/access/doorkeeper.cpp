@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/identity/digest.hpp"
 #include "http/identity/person.hpp"
 

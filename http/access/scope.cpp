@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 
 namespace crema::http {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 #include "http/identity/person.hpp"
 
 namespace crema::http {

@@ -26,7 +26,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"

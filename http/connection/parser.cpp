@@ -4,7 +4,7 @@
 #include <boost/beast/http/error.hpp>
 #include <utility>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/settings.hpp"

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/connection/session.hpp"
 #include "http/resources/feed.hpp"
 

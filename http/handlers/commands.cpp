@@ -7,8 +7,8 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/codec.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/person.hpp"
 #include "http/message/representation.hpp"

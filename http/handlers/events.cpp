@@ -4,9 +4,9 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/text.hpp"
-#include "http/feed/batches.hpp"
-#include "http/feed/event_feed.hpp"
+#include "base/text/text.hpp"
+#include "feed/batches.hpp"
+#include "feed/event_feed.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/person.hpp"
 #include "http/message/representation.hpp"
@@ -327,7 +327,7 @@ action delete_group(const site& s, const call_ptr& c) {
   });
 }
 
-// Nodes ask each other for this, too: app/kafka/requests.cpp.
+// Nodes ask each other for this, too: feed/kafka/requests.cpp.
 action answer_kafka(const site& s, const call_ptr&) {
   json told{{"address", ""}, {"node", ""}, {"leads", json::array()}, {"topics", json::array()}};
   if (s.door.others() != nullptr)

@@ -11,8 +11,8 @@
 #include <utility>
 #include <variant>
 
-#include "behaviors/core/front_door.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/handlers/router.hpp"
 #include "http/message/problem.hpp"
 #include "http/resources/routes.hpp"

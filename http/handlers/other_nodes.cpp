@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
 #include "http/handlers/partial_change.hpp"

@@ -1,6 +1,6 @@
 #include "http/handlers/pages.hpp"
 
-#include "behaviors/core/currency_codes.hpp"
+#include "core/currency_codes.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
 

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 
 namespace crema::http {
 

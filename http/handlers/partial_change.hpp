@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

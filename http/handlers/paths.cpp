@@ -6,8 +6,9 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/json.hpp"
+#include <crema/declaration.hpp>
+#include "core/json.hpp"
+#include "core/permissions.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/person.hpp"
 #include "http/message/forwarded.hpp"
@@ -151,7 +152,7 @@ action answer_figures(const site& s, const call_ptr& c) {
   if (s.history == nullptr) return not_found(c->r, "No figures are kept here.");
   return background_plan{[kept = s.history, n = *last] {
     const auto h = kept->last(n);
-    return json_document({{"stepSeconds", history::step.count()}, {"to", utc_text(h.to)}, {"series", series_of(h)}});
+    return json_document({{"stepSeconds", history::step.count()}, {"to", utc_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
   }};
 }
 

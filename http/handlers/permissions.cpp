@@ -3,7 +3,7 @@
 // it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
 #include <algorithm>
 
-#include "behaviors/core/sender.hpp"
+#include <crema/sender.hpp>
 #include "http/access/doorkeeper.hpp"
 #include "http/access/limits.hpp"
 #include "http/access/scope.hpp"

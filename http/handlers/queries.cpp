@@ -1,9 +1,9 @@
 // Reading collections: pages, single rows and finders.
 #include <algorithm>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/stored.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
+#include "core/stored.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/rows.hpp"

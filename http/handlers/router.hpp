@@ -22,8 +22,8 @@
 
 #include "base/telemetry/history.hpp"
 #include "base/telemetry/trace.hpp"
-#include "behaviors/core/front_door.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"

@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {

@@ -9,7 +9,7 @@
 #include <stdexcept>
 
 #include "base/process/freed.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/identity/settings.hpp"
 #include "storage/directory/durable_file.hpp"
 

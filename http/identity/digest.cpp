@@ -6,7 +6,7 @@
 #include <array>
 #include <stdexcept>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 
 namespace crema::identity {
 

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/identity/digest.hpp"
 #include "storage/directory/durable_file.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 
 namespace crema::identity {
 

@@ -13,7 +13,7 @@
 #include <stdexcept>
 
 #include "base/process/freed.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {

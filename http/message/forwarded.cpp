@@ -7,7 +7,7 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 
 namespace crema::http {
 

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cstdint>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 
 namespace crema::http {
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/record.hpp"
-#include "behaviors/core/stored.hpp"
-#include "behaviors/core/trace_context.hpp"
+#include <crema/record.hpp>
+#include "base/telemetry/trace_context.hpp"
+#include "core/stored.hpp"
 
 namespace crema::http {
 

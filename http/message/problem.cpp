@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include <crema/text.hpp>
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {

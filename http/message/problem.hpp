@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/completion.hpp"
-#include "behaviors/core/result.hpp"
+#include <crema/result.hpp>
+#include "core/completion.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::http {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <stdexcept>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::http {

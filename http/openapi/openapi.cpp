@@ -11,8 +11,6 @@ namespace crema::http::openapi {
 
 namespace {
 
-// ---- the components that all paths share
-
 json problem_responses() {
   std::map<unsigned, std::string> kinds;
   for (const auto& k : problem_kinds()) {
@@ -105,8 +103,6 @@ json components(const server_settings& settings) {
           {"responses", problem_responses()},
           {"securitySchemes", {{"bearer", bearer}, {"cookie", cookie}}}};
 }
-
-// ---- passes over the whole document
 
 void collect_references(const json& part, std::set<std::string>& found) {
   if (part.is_object() && part.contains("$ref") && part["$ref"].is_string()) found.insert(part["$ref"].get<std::string>());

@@ -5,8 +5,8 @@
 #include <span>
 #include <string>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/json.hpp"
+#include <crema/declaration.hpp>
+#include "core/json.hpp"
 #include "http/resources/routes.hpp"
 #include "http/settings.hpp"
 

@@ -25,8 +25,6 @@ inline json with(json part, const char* name, json member) {
   return part;
 }
 
-// ---- schemas.cpp: JSON Schemas (2020-12)
-
 inline const json text = {{"type", "string"}};
 inline const json number = {{"type", "integer"}, {"format", "int64"}};
 inline const json decimal = {{"type", "number"}, {"format", "double"}};
@@ -72,12 +70,8 @@ json example_body(const verb_declaration& verb);
 /// have, so the values are named as `x-extensible-enum`.
 void allow_additions(json& schema);
 
-// ---- operator_schemas.cpp
-
 /// What operators' paths answer, for components/schemas.
 json operator_schemas();
-
-// ---- openapi_paths.cpp
 
 json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);
 /// A schema under one media type.

@@ -22,8 +22,6 @@ json answer(const std::string& description, json media, std::initializer_list<co
 
 namespace {
 
-// ---- operations
-
 // What can happen to any request, whatever its path.
 constexpr unsigned of_any_request[] = {400, 405, 408, 413, 414, 417, 429, 431, 500, 501, 503};
 
@@ -98,8 +96,6 @@ void add_head_and_options(json& path_item) {
     response = {{"description", "As of GET, without the body."}};
   }
 }
-
-// ---- collections
 
 constexpr std::pair<verb, const char*> verb_methods[] = {
     {verb::create, "post"}, {verb::patch, "patch"}, {verb::replace, "put"}, {verb::remove, "delete"}};
@@ -215,8 +211,6 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   for (const auto& f : r.finders) paths[all + "/search/" + f.name]["get"] = conditional(finder_operation(r, f));
 }
 
-// ---- events
-
 json context_names(const system_declaration& system) {
   std::vector<std::string> names;
   for (const auto& c : system.contexts) names.push_back(c.name);
@@ -294,8 +288,6 @@ void add_events(json& document, const system_declaration& system, const server_s
     trace["get"] = conditional({name, "What led to what, of one of /" + name, tree, {404}});
   }
 }
-
-// ---- the paths that every system has
 
 void add_documents(json& document, const system_declaration& system) {
   add_tag(document, "documents", "What describes the system.");

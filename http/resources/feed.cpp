@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 
 namespace crema::http {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "behaviors/core/front_door.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
+#include "core/ports/front_door.hpp"
 
 namespace crema::http {
 

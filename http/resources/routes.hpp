@@ -11,7 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

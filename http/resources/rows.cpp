@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/json.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/front_door.hpp"
-#include "behaviors/core/json.hpp"
-#include "behaviors/core/result.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/result.hpp>
+#include "core/json.hpp"
+#include "core/ports/front_door.hpp"
+#include "core/stored.hpp"
 #include "http/message/message.hpp"
 #include "http/resources/routes.hpp"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
@@ -65,8 +66,6 @@ class shard_reader {
   }
 
  private:
-  // ---- looking up
-
   record_ptr load(std::uint64_t sequence) const { return read_record(s_, sequence, all_.types); }
 
   // The first record of the partition behind `after` that `is_it`; `mark` is part of its body.
@@ -103,8 +102,6 @@ class shard_reader {
 
   bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref)).has_value(); }
 
-  // ---- up: where the conversation began
-
   std::pair<shard_id, record_ptr> beginning_of(record_ptr r, std::size_t climbed = 0) {
     for (; climbed < limits_.steps_max; ++climbed) {
       record_ptr above;
@@ -123,8 +120,6 @@ class shard_reader {
     all_.complete = false;
     return {shard_, r};
   }
-
-  // ---- down: what it caused
 
   causal_step root(const record_ptr& r) {
     causal_step step;

@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/codec.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 

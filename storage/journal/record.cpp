@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <cstring>
+#include "core/codec.hpp"
 
 namespace crema::storage {
 

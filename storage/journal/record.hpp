@@ -12,11 +12,11 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/feed_source.hpp"
-#include "behaviors/core/placement.hpp"
-#include "behaviors/core/record.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/placement.hpp>
+#include <crema/record.hpp>
+#include "core/codec.hpp"
+#include "core/ports/feed_source.hpp"
+#include "core/stored.hpp"
 
 namespace crema::storage {
 

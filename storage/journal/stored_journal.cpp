@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -106,8 +107,6 @@ std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t 
 
 bool raw_record::intact() const noexcept { return seal(body, previous_checksum, partition, sequence) == checksum; }
 
-// ---- blocks
-
 bool block_builder::full() const noexcept { return records_.size() >= full_bytes; }
 
 void block_builder::add(const raw_record& r) {
@@ -161,8 +160,6 @@ void block_reader::seek(std::uint64_t offset) {
   std::tie(sequence_, checksum_, rest_) = found;
 }
 
-// ---- reading
-
 journal_reader::journal_reader(const snapshot& s, std::uint64_t from) : at_(s.open(table::journal)), there_(seek_block(*at_, from)) {
   if (!there_ || tail_number(at_->key()) >= from) return;
   block_.emplace(tail_number(at_->key()), at_->value()).seek(from);
@@ -201,8 +198,6 @@ chain_end read_chain_end(const snapshot& s) {
   wire::reader in(*bytes);
   return {.sequence = in.fixed64(), .checksum = in.fixed64()};
 }
-
-// ---- writing
 
 journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), counters_(contexts) {
   const auto now = s.read();

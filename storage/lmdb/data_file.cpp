@@ -18,7 +18,7 @@
 #include <thread>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/journal/record.hpp"

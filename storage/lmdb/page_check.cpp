@@ -152,8 +152,6 @@ class checker {
       report_.faults.push_back("Page " + std::to_string(page) + " of " + w.name + " " + what + ".");
   }
 
-  // ---- the two meta pages: the one of the later transaction counts
-
   std::optional<meta> meta_at(std::uint64_t at) const {
     std::string bytes;
     if (!read_file(file_.get(), at, header_bytes + meta_bytes, bytes)) return std::nullopt;
@@ -177,8 +175,6 @@ class checker {
     return first->transaction < second->transaction ? *second : *first;
   }
 
-  // ---- pages
-
   // Reads a page that nothing has led to yet. False: it is a fault, which has been told.
   bool take_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!claim(w, page)) return false;
@@ -193,8 +189,6 @@ class checker {
     if (used_[page]) return fault(w, page, "is in use twice"), false;
     return used_[page] = true;
   }
-
-  // ---- trees
 
   // on_entry(page, node): of each that is sound, in the order of the keys.
   void walk_tree(walk& w, auto on_entry) {
@@ -266,8 +260,6 @@ class checker {
     }
     return true;
   }
-
-  // ---- what the trees are
 
   void walk_tables() {
     std::array<std::optional<tree>, table_count> tables;

@@ -66,8 +66,6 @@ void flusher::stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-// ---- the committing thread
-
 void flusher::wait_for_memory() {
   if (memory_bytes() <= free_bytes() && !failed_) return;
   look();  // at a start there may be more than is due
@@ -179,8 +177,6 @@ void flusher::try_again() noexcept {
   }
   changed_.notify_all();
 }
-
-// ---- the flushing thread
 
 void flusher::work() {
   process::schedule_as_batch();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/logged/logged_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/logged/flusher.hpp"
@@ -379,8 +379,6 @@ class logged_store final : public replica_store {
   const bool stands_alone_;
   committing committing_;
 };
-
-// ---- opening
 
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)

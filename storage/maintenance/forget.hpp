@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 #include "storage/journal/record.hpp"
 
 namespace crema::storage {

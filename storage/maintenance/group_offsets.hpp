@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/feed_offsets.hpp"
+#include <crema/declaration.hpp>
+#include "core/feed_offsets.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/store.hpp"

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/placement.hpp"
+#include <crema/declaration.hpp>
+#include <crema/placement.hpp>
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/forget.hpp"
 #include "storage/store.hpp"

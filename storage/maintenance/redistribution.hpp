@@ -8,7 +8,7 @@
 
 #include <functional>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 #include "storage/journal/record.hpp"
 #include "storage/tables/homes.hpp"
 

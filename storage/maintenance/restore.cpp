@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
@@ -24,8 +24,6 @@
 namespace crema::storage {
 
 namespace {
-
-// ---- up to where
 
 // What is decided at the same time may come to the journal in another order, and a clock is set by a little now and then. Only what is
 // later by more than this is taken for another time.
@@ -87,8 +85,6 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   }
   refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
-
-// ---- replaying
 
 constexpr std::size_t batch_records = 5000;  // written by one transaction; bounds the memory too
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <fstream>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"

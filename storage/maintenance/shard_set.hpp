@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/placement.hpp"
+#include <crema/placement.hpp>
 #include "storage/node_store.hpp"
 #include "storage/store.hpp"
 

@@ -7,8 +7,9 @@
 #include <map>
 #include <set>
 
-#include "behaviors/core/book_sums.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/book_sums.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
@@ -352,8 +353,6 @@ void check_every_value(const verify_scope& in) {
       for (bool there = at->seek({}); there; there = at->next()) in.guarded([&] { (void)at->value(); });
     });
 }
-
-// ---- reports
 
 struct figure {
   std::string_view name, text;

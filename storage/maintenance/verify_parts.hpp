@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 
 namespace crema::storage {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "core/codec.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"

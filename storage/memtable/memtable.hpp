@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/codec.hpp"
 #include "storage/store.hpp"
 #include "storage/write_set.hpp"
 

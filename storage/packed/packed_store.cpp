@@ -7,6 +7,7 @@
 #include <limits>
 #include <stdexcept>
 #include <utility>
+#include "core/codec.hpp"
 
 namespace crema::storage {
 

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

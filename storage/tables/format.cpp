@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"

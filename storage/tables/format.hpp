@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "behaviors/core/feed_source.hpp"
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/ports/feed_source.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/logged/logged_store.hpp"
 #include "storage/tables/format.hpp"

@@ -1,6 +1,7 @@
 #include "storage/tables/homes.hpp"
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {

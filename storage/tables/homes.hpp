@@ -13,8 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/placement.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/placement.hpp>
+#include "core/codec.hpp"
+#include "core/stored.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
+#include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

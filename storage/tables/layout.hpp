@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/declaration.hpp>
+#include "core/codec.hpp"
+#include "core/stored.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
 
-// ---- keys (big endian, so that byte order is number order)
 std::string number_key(std::uint64_t n);
 inline std::string journal_key(std::uint64_t sequence) { return number_key(sequence); }
 std::string row_key(collection_ref c, std::uint64_t id);
@@ -35,7 +35,6 @@ std::uint64_t tail_number(std::string_view key);  ///< the last 8 bytes of a key
 /// Where the rows of a collection are kept.
 inline table table_of(collection_ref c) noexcept { return c.view ? table::views : table::state; }
 
-// ---- rows
 struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
   std::uint64_t version = 0;
@@ -49,7 +48,6 @@ row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id);
 
-// ---- indexes: one entry a row and finder that can find it
 /// The part of an index key before the row's number. `arguments` in the order of the finder's fields, possibly fewer.
 /// `range`: the finder is an up_to one, whose keys lie by owner first.
 std::string index_prefix(collection_ref c, std::size_t finder, const std::vector<scalar>& arguments, bool range);
@@ -79,7 +77,6 @@ bool index_key_in_sequence(std::string_view key);
 /// The unique entry through which a keyed aggregate is found: → number_key(id).
 std::string unique_key(std::uint16_t context, std::string_view key);
 
-// ---- meta
 std::string_view next_sequence_key() noexcept;   ///< the first sequence that no record has yet → number_key
 std::string_view chain_key() noexcept;           ///< where the chain of the journal's records ends → fixed64 sequence, fixed64 checksum
 std::string counter_key(std::uint16_t context);  ///< highest number allocated → number_key
@@ -109,7 +106,6 @@ std::string describe_entry(table t, std::string_view key);
 
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key);
 
-// ---- idempotency keys: the first answer to a request, as it is kept
 std::string idempotency_value(std::uint64_t fingerprint, timestamp at, const address& subject, std::string_view row_bytes);
 struct idempotency_entry {
   std::uint64_t fingerprint = 0;
@@ -120,7 +116,6 @@ struct idempotency_entry {
 };
 idempotency_entry decode_idempotency(std::string_view bytes);
 
-// ---- what a step changes: the state row, the finders' entries, the key's entry, the collection's count
 /// What one step changes on disk. A step without a record (a view's progress) is derived data.
 struct commit_item {
   std::shared_ptr<const journal_record> record;  ///< with its sequence

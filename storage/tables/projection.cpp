@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/codec.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/used_numbers.hpp"

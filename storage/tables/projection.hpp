@@ -13,7 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
+#include "core/codec.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/store.hpp"

@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 
@@ -20,8 +21,6 @@ class crema::history_trail {
 namespace crema::storage {
 
 namespace {
-
-// ---- pages of rows
 
 // A range of keys whose last 8 bytes are the number of a row.
 struct key_range {
@@ -125,8 +124,6 @@ bool is_to_sort_by_creation(const page& walked, const page_request& request, con
          walked.rows.front().created.ms != 0;
 }
 
-// ---- spellings of phone numbers
-
 // FROZEN.
 constexpr std::string_view country_key = "country";
 std::string spellings_prefix(std::string_view country, std::string_view canonical) {
@@ -159,8 +156,6 @@ std::set<std::string> spellings_of(const snapshot& s, const text_formats& format
     if (const auto noted = at->key().substr(prefix.size()); formats.same(f, noted, sent)) all.emplace(noted);
   return all;
 }
-
-// ---- events
 
 // 0: the aggregate never recorded anything.
 std::uint64_t newest_record(const snapshot& s, std::uint16_t context, std::uint64_t id) {

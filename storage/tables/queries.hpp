@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/result.hpp"
-#include "behaviors/core/stored.hpp"
+#include <crema/declaration.hpp>
+#include <crema/result.hpp>
+#include "core/stored.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"

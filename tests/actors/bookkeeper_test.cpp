@@ -4,6 +4,7 @@
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/actors/stepped_node.hpp"

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/queries.hpp"

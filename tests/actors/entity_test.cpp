@@ -2,6 +2,7 @@
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -56,8 +56,6 @@ TEST_CASE("faults: given a node on which they are not enabled, then none is take
   CHECK(n.node().inspect("faults").empty());
 }
 
-// ---- handlers
-
 TEST_CASE("faults: given an aggregate that crashes three times, then its message is handled by the fourth life, and nothing is lost") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 2);
@@ -157,8 +155,6 @@ TEST_CASE("faults: given a full mailbox, then callers are refused at once and du
   check_accounts(n);
   check_at_rest(n);
 }
-
-// ---- links
 
 TEST_CASE("faults: given a link that drops everything, then durable messages arrive once it is healed, each sender's in order") {
   stepped_node n(test_system(), drill());
@@ -295,8 +291,6 @@ TEST_CASE("faults: given receivers that crash behind a link that repeats now and
   }
 }
 
-// ---- supervised actors, projector
-
 TEST_CASE("faults: given any supervised actor that is crashed twice, then it runs again and the books balance") {
   for (const auto* target : {"account/partition-0", "ledger/partition-1", "ledger/bulkhead", "account/supervisor", "desk/projector",
                              "desk/notifier", "timers", "housekeeper"}) {
@@ -347,8 +341,6 @@ TEST_CASE("faults: given a stalled projector, then the view stands still and cat
   check_accounts(n);
   check_at_rest(n);
 }
-
-// ---- disk, clock, process
 
 TEST_CASE("faults: given a commit that fails, finds the disk full or is torn, then the node stops, and its next start finds it whole") {
   for (const auto* kind : {"fail", "full", "torn"}) {
@@ -433,8 +425,6 @@ TEST_CASE("faults: given a zombie, then liveness fails while orders go on, until
   (void)add(n, {{"target", "node"}, {"kind", "kill"}});
   CHECK(n.killed == 1);
 }
-
-// ---- together
 
 TEST_CASE("faults: given any link, any kind and any seed, when it strikes half the time, then each has one answer and the books balance") {
   for (const auto& story : all_scenarios())

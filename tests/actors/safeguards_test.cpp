@@ -26,8 +26,6 @@ struct plain_node : stepped_node {
 
 }  // namespace
 
-// ---- passivation
-
 TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate would be passivated, then it stays active and goes on") {
   for (const bool for_room : {false, true}) {
     CAPTURE(for_room);
@@ -51,8 +49,6 @@ TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate w
     check_accounts(n);
   }
 }
-
-// ---- pending holds
 
 TEST_CASE(
     "safeguard: given a step that may still be taken back, when a caller's command finds nothing to do, then it is told to ask again") {
@@ -98,8 +94,6 @@ TEST_CASE("safeguard: given a lane that starts, when a caller came before an und
   check_at_rest(n);
 }
 
-// ---- fences
-
 TEST_CASE("safeguard: given a projector of an older epoch, when it writes, then nothing of it happens and a new one shows the event once") {
   plain_node n;
   n.node().shared().journal.set_epoch({desk, storage::view_partition}, 1000000);
@@ -123,8 +117,6 @@ TEST_CASE("safeguard: given a notifier of an older epoch, when it has delivered,
   CHECK(n.sink->delivered.size() == 2);
   check_at_rest(n);
 }
-
-// ---- read once
 
 TEST_CASE("safeguard: given messages that come while a lane starts, few or more than are kept, then each is handled once") {
   for (const int messages : {1, 10500}) {  // a partition keeps 10,000

@@ -41,16 +41,12 @@ std::map<std::uint64_t, Row> all_rows(stepped_node& n, std::string_view context)
   return all;
 }
 
-// ---- the cafeteria
-
 /// Orders, payments, drinks and sales tell the same story.
 void check_cafeteria(stepped_node& n);
 
 scenario place_orders();
 
 scenario cancel_orders();
-
-// ---- the rewards: a wallet asks for its gift, and finds one that is there already
 
 /// The wallet is there, and asked to be exchanged.
 std::shared_ptr<stepped_node::pending> begin_exchange(stepped_node& n);
@@ -60,8 +56,6 @@ void check_exchange(stepped_node& n);
 
 /// As n.run_until_idle(), but the seed picks which actor goes next, and when the disk does.
 void settle_in_any_order(stepped_node& n, chance& random);
-
-// ---- the test system
 
 void check_accounts(stepped_node& n);
 

@@ -1,5 +1,5 @@
 #include "tests/actors/test_system.hpp"
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
 
 namespace crema::testing {
 

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 
 namespace crema::testing {
 
@@ -35,8 +35,6 @@ class fault {
  private:
   std::string name_;
 };
-
-// ---- account
 
 struct account {
   static constexpr std::string_view type_name = "account";
@@ -125,8 +123,6 @@ struct rung {
   static std::vector<field_spec> fields() { return {field<&rung::tag>("tag")}; }
 };
 
-// ---- ledger: found by name
-
 struct ledger {
   static constexpr std::string_view type_name = "ledger";
   std::string name{};
@@ -168,8 +164,6 @@ struct unbooked {
   static std::vector<field_spec> fields() { return {field<&unbooked::ledger>("ledger"), field<&unbooked::amt>("amt")}; }
 };
 
-// ---- shadow: told of everything that happens to the account of its number
-
 struct shadow {
   static constexpr std::string_view type_name = "shadow";
   std::int64_t sum = 0;
@@ -189,15 +183,11 @@ struct noted {
   static std::vector<field_spec> fields() { return {field<&noted::amt>("amt"), field<&noted::tag>("tag")}; }
 };
 
-// ---- statement: what the desk shows of an account
-
 struct statement {
   static constexpr std::string_view type_name = "statement";
   std::int64_t sum = 0, lines = 0;
   static std::vector<field_spec> fields() { return {field<&statement::sum>("sum"), field<&statement::lines>("lines")}; }
 };
-
-// ---- rules
 
 result<outcome> decide(const account&, const deposit& c, const given&);
 result<outcome> decide(const account&, const transfer& c, const given& g);

@@ -1,7 +1,7 @@
 // What operators see of what is open: pending steps and durable messages, each with why and since when.
 #include <nlohmann/json.hpp>
 
-#include "behaviors/core/json.hpp"
+#include "core/json.hpp"
 #include "tests/actors/patient_asker.hpp"
 #include "tests/actors/scenarios.hpp"
 

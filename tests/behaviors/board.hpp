@@ -30,9 +30,10 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/book_sums.hpp"
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/placement.hpp"
+#include <crema/declaration.hpp>
+#include <crema/placement.hpp>
+#include "core/book_sums.hpp"
+#include "core/codec.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 #include "tests/support/chance.hpp"
 

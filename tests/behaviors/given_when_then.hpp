@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/json.hpp"
+#include <crema/declaration.hpp>
+#include "core/json.hpp"
 
 namespace crema::testing {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
 #include "tests/support/source_directory.hpp"
 
 namespace crema::names_test {

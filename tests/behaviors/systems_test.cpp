@@ -1,5 +1,5 @@
 // What holds of every system that the binary can run: the declaration is sound, and every record comes back from its bytes.
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 
 namespace crema::systems_test {
 

@@ -2,7 +2,8 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "behaviors/core/text.hpp"
+#include <crema/text.hpp>
+#include "base/text/text.hpp"
 
 namespace crema::text_test {
 

@@ -4,13 +4,14 @@
 
 #include <catch2/catch.hpp>
 
-#include "behaviors/core/text.hpp"
+#include "base/text/text.hpp"
 #include "cluster/door/forwarded.hpp"
 #include "cluster/host/host_messages.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/host/state_comparison.hpp"
 #include "cluster/links/frame.hpp"
 #include "cluster/replica.hpp"
+#include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster::byte_layout_test {

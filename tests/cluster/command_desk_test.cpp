@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 
+#include "core/codec.hpp"
 #include "tests/http/fake_front_door.hpp"
 #include "tests/support/hand_clock.hpp"
 

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/process/wake_batch.hpp"
+#include "core/codec.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/http/fake_front_door.hpp"

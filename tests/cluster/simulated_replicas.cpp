@@ -76,8 +76,6 @@ class replicated_shard {
   }
   faulty_disk& disk() { return *scratch_.disk; }
 
-  // ---- nodes
-
   fs::path directory_of(replica_id id) const { return scratch_.root / std::to_string(id); }
 
   replica_parts parts_of(replica_id id) {
@@ -179,8 +177,6 @@ class replicated_shard {
     ++result_.power_cuts;
   }
 
-  // ---- clients
-
   void use() {
     const auto n = ++asked_;
     with(any(), [&](replica& r) {
@@ -208,8 +204,6 @@ class replicated_shard {
     if (!r.state().read()->get(table::journal, storage::number_key(*acknowledged_.rbegin())))
       fail("who is ready to lead lacks what was acknowledged");
   }
-
-  // ---- time and trouble
 
   node& any() { return std::next(nodes_.begin(), static_cast<std::ptrdiff_t>(random_.below(nodes_.size())))->second; }
 
@@ -268,8 +262,6 @@ class replicated_shard {
       if (!n.there) start(n);
     enough_ = result_.acknowledged + 5;
   }
-
-  // ---- the end
 
   const replica* latest() const {
     const replica* found = nullptr;

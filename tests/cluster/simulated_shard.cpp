@@ -105,8 +105,6 @@ class shard {
   }
   void note(std::uint64_t what) { result_.trace = (result_.trace ^ what) * 0x100000001b3U + (result_.trace >> 29U); }
 
-  // ---- one replica
-
   void start(replica& r) {
     r.now = r.disk.kept;
     r.proposed.clear();
@@ -198,8 +196,6 @@ class shard {
     std::erase_if(r.disk.log, [&](const entry& old) { return old.index < needed_from; });
   }
 
-  // ---- clients
-
   void use() {
     auto& r = any();
     if (!is_running(r)) return;
@@ -218,8 +214,6 @@ class shard {
     if (read.index < reads_.at(read.read)) fail("a read does not see what was acknowledged before it");
     ++result_.reads;
   }
-
-  // ---- time and trouble
 
   bool is_running(const replica& r) const { return r.core && r.paused_until <= now_; }
   replica& any() { return std::next(replicas_.begin(), static_cast<std::ptrdiff_t>(random_.below(replicas_.size())))->second; }

@@ -4,6 +4,7 @@
 #include <set>
 #include <stdexcept>
 
+#include <crema/text.hpp>
 #include "tests/config/fixture.hpp"
 
 namespace crema::config::registry_test {

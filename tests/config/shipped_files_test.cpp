@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
 #include "config/registry.hpp"
 #include "tests/support/source_directory.hpp"
 

@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
 
 namespace crema::config::text_formats_test {
 

@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "behaviors/core/json.hpp"
 #include "config/registry.hpp"
+#include "core/json.hpp"
 
 namespace crema::config::time_zone_test {
 

@@ -83,8 +83,6 @@ def copy_slowly(source, target):
             to.write(piece)
 
 
-# ---- whole or not
-
 def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     node = make_node()
     place(node)
@@ -251,8 +249,6 @@ def total_of(data):
         node.stop()
 
 
-# ---- one system or several
-
 def test_a_directory_is_of_one_system_or_of_several(make_node):
     one = make_node(name="one")
     place(one)
@@ -282,8 +278,6 @@ def test_a_directory_is_of_one_system_or_of_several(make_node):
     assert total(alone, "orders") == 1
 
 
-# ---- what cannot be written
-
 def test_a_read_only_medium_is_verified_and_restored_from(make_node, mounted, tmp_path):
     node = make_node()
     for _ in range(5):
@@ -303,8 +297,6 @@ def test_a_read_only_medium_is_verified_and_restored_from(make_node, mounted, tm
     assert sorted(p.name for p in copy.iterdir()) == before
 
 
-# ---- whose it is
-
 def test_what_is_written_is_its_owners_alone(make_node, tmp_path):
     copy, restored = tmp_path / "b" / "backup", tmp_path / "r" / "restored"
     node = make_node({"log.fileBytesMax": 65536})
@@ -320,8 +312,6 @@ def test_what_is_written_is_its_owners_alone(make_node, tmp_path):
             looked_at += 1
     assert looked_at >= 14
 
-
-# ---- backups
 
 def test_a_backup_leaves_the_reserve_of_the_disk(make_node, mounted):
     disk = mounted("-t", "tmpfs", "-o", "size=64m", "none")

@@ -42,8 +42,6 @@ def with_field(**fields):
     return {**order_body(), **fields}
 
 
-# ---- 400
-
 @pytest.mark.parametrize("data", [
     b"", b"{", b"nonsense", b'{"phoneNumber":"1"', b'{"a":1}}', b"[]", b"1", b'"text"', b"null", b"{'single':1}",
     b'{"phoneNumber":"\xff\xfe","productName":"c","qty":1,"amt":1}', b"\xef\xbb", b"{\"a\":NaN}",
@@ -63,8 +61,6 @@ def test_a_wrong_type_is_400_and_names_the_field(node, field, value):
     body = is_problem(node.post("/orders", json=with_field(**{field: value})), 400)
     assert field in body["detail"]
 
-
-# ---- 422
 
 @pytest.mark.parametrize("field", ["phoneNumber", "productName", "qty", "amt"])
 def test_a_missing_field_is_422_and_is_named(node, field):
@@ -111,8 +107,6 @@ def test_a_refused_order_leaves_nothing(make_node):
     assert total(fresh, "orders") == total(fresh, "payments") == total(fresh, "sales") == 0
 
 
-# ---- 404, 409, 412, 415
-
 def test_no_such_path_and_no_such_resource_are_404(node):
     is_problem(node.get("/nowhere"), 404, "/nowhere")
     is_problem(node.get("/orders/77777777"), 404, "/orders/77777777")
@@ -151,8 +145,6 @@ def test_every_way_to_say_json_is_taken(node, content_type):
     assert post(node, json.dumps(order_body()).encode(), content_type).status_code == 201
 
 
-# ---- 413, 414, 431: each at its edge
-
 def padded(size):
     body = json.dumps(order_body()).encode()
     return body + b" " * (size - len(body))
@@ -187,8 +179,6 @@ def test_a_target_too_long_is_414(make_node):
     is_problem(short.get(path + "1" * (201 - len(path))), 414)
 
 
-# ---- 422 for a key, 429
-
 def test_one_key_for_two_bodies_is_422(node, phone):
     key = {"Idempotency-Key": f"two-bodies-{phone}"}
     assert node.post("/orders", json=order_body(phone), headers=key).status_code == 201
@@ -205,8 +195,6 @@ def test_over_the_rate_limit_is_429_with_headers(make_node):
     assert any(name.lower().startswith("ratelimit") for name in refused[0].headers)
     assert limited.get("/actuator/health/liveness").status_code in (200, 429)
 
-
-# ---- 500, 503, 504: a partner
 
 def nothing_remains(node):
     return [total(node, c) for c in ("orders", "payments", "drinks", "sales")] == [0, 0, 0, 0]

@@ -69,8 +69,6 @@ def test_forwarded_nonsense_never_reaches_a_link(behind_proxy, headers):
         assert f"{part}" not in str(answer.json().get("_links", {}).get("self", ""))
 
 
-# ---- tracing
-
 def test_every_answer_has_a_traceparent(node):
     for path in ("/", "/orders", "/orders/99999999", "/nowhere", "/actuator/health", "/openapi.json"):
         assert TRACEPARENT.match(node.get(path).headers["traceparent"]), path

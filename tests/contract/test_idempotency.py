@@ -143,8 +143,6 @@ def test_with_the_setting_a_change_without_a_key_is_refused(make_node, phone):
     strict.context("drink").stop()  # operators need none
 
 
-# ---- ETag
-
 def test_the_etag_changes_with_the_resource_and_only_then(node):
     order_id = place(node)
     path = f"/orders/{order_id}"

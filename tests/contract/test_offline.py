@@ -39,8 +39,6 @@ def crema(*arguments):
     return run(*arguments, timeout=DEADLINE_S)
 
 
-# ---- verify
-
 def test_verify_of_a_cut_file_names_the_places(cut):
     said = crema("verify", "--data", cut)
     assert said.returncode == 1, said.stderr
@@ -87,8 +85,6 @@ def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
         assert restored.returncode == 1 and restored.stderr.startswith("crema: "), restored.stderr
         assert not to.exists()
 
-
-# ---- restore
 
 def test_a_target_that_is_not_in_the_journal_is_refused_with_the_range(data, tmp_path):
     last = json.loads(crema("verify", "--data", data, "--json").stdout)["lastOffset"]
@@ -151,8 +147,6 @@ def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
             break
     assert restored > 0, tried
 
-
-# ---- a damaged log
 
 def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     node = Node(tmp_path)

@@ -152,8 +152,6 @@ def test_a_connection_that_stays_says_for_how_long(make_node):
     assert answer.headers["Keep-Alive"] == "timeout=7"
 
 
-# ---- content codings
-
 LONG = "/orders?size=100"
 
 

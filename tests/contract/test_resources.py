@@ -291,8 +291,6 @@ def test_a_cancel_after_the_receipt_fails_and_everything_stays(node, phone):
     assert sum_of(node, phone, month) == 900
 
 
-# ---- verbs
-
 @pytest.mark.parametrize("path,allowed", [
     ("/orders", {"GET", "HEAD", "OPTIONS", "POST"}),
     ("/orders/1", {"GET", "HEAD", "OPTIONS", "PATCH"}),
@@ -332,8 +330,6 @@ def test_put_sum_amt_is_not_open_to_outsiders(node):
     assert answer.status_code == 404
 
 
-# ---- content negotiation
-
 @pytest.mark.parametrize("accept,expected", [
     (None, HAL), ("*/*", HAL), ("application/hal+json", HAL), ("application/hal+json, application/json;q=0.5", HAL),
     ("application/json", JSON), ("application/json, */*;q=0.5", JSON), ("text/html,application/json;q=0.9,*/*;q=0.1", JSON),
@@ -363,8 +359,6 @@ def test_texts_come_back_as_they_were_sent(node, name):
     drink = drink_of(node, order_id)
     assert node.get(f"/drinks/{drink}").json()["productName"] == name
 
-
-# ---- the entry points
 
 def test_root_links_every_collection(node):
     links = node.get("/").json()["_links"]

@@ -89,8 +89,6 @@ def test_sampling_is_a_share_of_the_requests(make_node):
     assert node.get("/actuator/traces").json()["spans"] == []
 
 
-# ---- export
-
 class Collector:
     """Keeps what is posted to it; answers with the next status, the last one for ever."""
 

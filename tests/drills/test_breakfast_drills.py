@@ -67,8 +67,6 @@ def never_below_zero(node):
     return told
 
 
-# ---- partners
-
 @pytest.mark.parametrize("partner", ["customer", "foodCatalog", "pay"])
 def test_a_partner_stopped(make_node, partner):
     node = opened(make_node())
@@ -117,8 +115,6 @@ def test_delivery_stopped(make_node, crash):
     shipped = collections.Counter(e["orderId"] for e in all_events(node, type="Shipped"))
     assert shipped == {order_id: 1 for order_id in orders}
 
-
-# ---- the saga forth and back
 
 def test_an_order_forth_and_back(make_node):
     node = opened(make_node())
@@ -182,8 +178,6 @@ def test_deliveries_and_cancels_race(make_node):
         assert node.get(f"/orders/{order_id}").json()["status"] == ("Delivery Completed" if won[0] == 200 else "Cancelled-delivery")
 
 
-# ---- races for the stock
-
 def test_two_hundred_orders_for_a_hundred_units(make_node):
     node = opened(make_node())
     with concurrent.futures.ThreadPoolExecutor(50) as pool:
@@ -225,8 +219,6 @@ def test_orders_until_the_stock_runs_out(make_node, tmp_path):
     assert min(never_below_zero(node)) == 49
 
 
-# ---- the zombie
-
 def test_a_zombie_is_healed_by_a_restart(make_node):
     node = opened(make_node({"faults.enabled": "true", "http.managementToken": "t"}))
     assert node.get("/isHealthy").status_code == 200
@@ -243,8 +235,6 @@ def test_a_zombie_is_healed_by_a_restart(make_node):
     chains_are_whole(node)
     assert stock(node) == 89
 
-
-# ---- load
 
 def test_redeploy_under_siege(tmp_path):
     """They saw 70.82 % without a readiness probe, 100 % with one."""

@@ -32,8 +32,6 @@ def chains_are_whole(node):
     wait_until(lambda: len({total(node, c) for c in ("orders", "payments", "drinks", "orderinfos", "mypages")}) == 1, 60, "one of each for every order")
 
 
-# ---- sale stopped
-
 def test_sale_stopped(make_node, phone):
     node = make_node()
     node.context("sale").stop()
@@ -48,8 +46,6 @@ def test_sale_stopped(make_node, phone):
     assert status == 201 and body["status"] == "Ordered" and headers["location"].startswith(node.base + "/orders/")
     chains_are_whole(node)
 
-
-# ---- drink stopped
 
 def test_drink_stopped(make_node, phone):
     node = make_node()
@@ -85,8 +81,6 @@ def test_drink_stopped_through_a_crash(make_node, phone):
     wait_until(lambda: node.get(f"/payments/{orders[0]}").json()["status"] == "PaymentCanceled", what="the canceled order is settled")
 
 
-# ---- the saga of the original's README, with HTTPie
-
 def test_cancel_after_the_barista_has_begun(make_node, phone):
     node = make_node()
     order_id = place(node, phone)
@@ -102,8 +96,6 @@ def test_cancel_after_the_barista_has_begun(make_node, phone):
     logs = lambda: node.tail(10**6) + "".join(p.read_text(errors="replace") for p in node.data.glob("logs/*"))  # noqa: E731
     wait_until(lambda: said in logs() and f"To. {phone}" in logs(), what="the customer is told")
 
-
-# ---- customercenter stopped and started
 
 def test_customercenter_stopped_and_started(make_node, phone):
     node = make_node()
@@ -123,8 +115,6 @@ def test_customercenter_stopped_and_started(make_node, phone):
         embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages")), what="the ledger complete")
     assert ledger[-1]["sumAmt"] == 20 * 1000
 
-
-# ---- payment slowed, with a breaker
 
 class Probe(threading.Thread):
     """One customer after the other, alone on its connection: what each waited, by status."""
@@ -182,8 +172,6 @@ def test_payment_slowed_with_a_breaker(make_node, tmp_path):
     assert probe.waited.get(503)
     refusals_are_quick(node, probe, figures["mean_s"])
 
-
-# ---- load, and restarts under load
 
 @pytest.mark.parametrize("connection", ["keep-alive", "close"])
 def test_plain_siege(make_node, tmp_path, connection):

@@ -46,8 +46,6 @@ def chains_are_whole(node):
     assert node.get("/actuator/deadletters", headers=node.as_manager).json() == []
 
 
-# ---- partners
-
 def test_pay_stopped(make_node):
     node = make_node()
     node.context("pay").stop()
@@ -140,8 +138,6 @@ def test_mypage_stopped(make_node):
     assert [r["bookStatus"] for _, r in all_rows(node, "mypages")].count("BookCanceled") == 1
 
 
-# ---- the breaker: 1 pending request, ejection after 2 consecutive errors for 10 s
-
 def breaker(node):
     return node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["pay"]
 
@@ -196,8 +192,6 @@ def test_two_errors_in_a_row_open_the_circuit_for_ten_seconds(make_node):
     chains_are_whole(node)
     assert total(node, "books") == made
 
-
-# ---- load
 
 def test_siege_of_bookings(make_node, tmp_path):
     """They saw 99.98 %, 63 tps, 3.88 s mean."""

@@ -54,8 +54,6 @@ def chains_are_whole(node):
     assert node.get("/actuator/deadletters").json() == []
 
 
-# ---- partners
-
 def test_payment_stopped(make_node):
     node = make_node()
     node.context("payment").stop()
@@ -115,8 +113,6 @@ def test_myreservation_stopped(make_node):
     chains_are_whole(node)
 
 
-# ---- payment slowed
-
 def test_payment_slowed(make_node):
     """The shipped file: two customers open the circuit. What is answered 201 is paid, what is not is nowhere."""
     node = make_node(config=REPOSITORY / "config" / "preorder-slow.json")
@@ -161,8 +157,6 @@ def test_payment_slower_than_its_time(make_node):
     chains_are_whole(node)
     assert total(node, "preReservations") == 1
 
-
-# ---- load
 
 def test_redeploy_under_siege(tmp_path):
     node = InheritedNode(tmp_path, system=SYSTEM).start()

@@ -97,8 +97,6 @@ def test_stopped_through_a_crash(make_node, name):
     chains_are_whole(node, len(missions))
 
 
-# ---- the gift
-
 def test_gift_stopped(make_node):
     """The exchange is refused and the wallet keeps its state; missions and rewards go on."""
     node = make_node()
@@ -192,8 +190,6 @@ def test_of_two_users_some_are_refused_and_none_gets_half(make_node):
             assert exchange(node, wallet).status_code == 200
     chains_are_whole(node, 40)
 
-
-# ---- load
 
 def test_siege_of_the_page(make_node, tmp_path):
     node = make_node()

@@ -5,7 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
+#include "core/codec.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/packed/packed_store.hpp"

@@ -5,8 +5,9 @@
 #include <string>
 #include <variant>
 
-#include "behaviors/core/json.hpp"
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
 

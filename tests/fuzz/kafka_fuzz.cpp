@@ -4,10 +4,10 @@
 #include <future>
 #include <string_view>
 
-#include "app/kafka/requests.hpp"
+#include "feed/kafka/requests.hpp"
+#include "tests/feed/listed_source.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_front_door.hpp"
-#include "tests/http/feed/listed_source.hpp"
 
 using namespace crema;
 

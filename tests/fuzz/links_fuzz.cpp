@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "cluster/links/frame.hpp"
+#include "core/codec.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/systems.hpp"
+#include "app/commands/systems.hpp"
 #include "config/registry.hpp"
 #include "tests/fuzz/require.hpp"
 

@@ -12,8 +12,8 @@
 #include <thread>
 #include <vector>
 
-#include "behaviors/core/front_door.hpp"
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
+#include "core/ports/front_door.hpp"
 
 namespace fake {
 

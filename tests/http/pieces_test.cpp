@@ -275,8 +275,6 @@ TEST_CASE("rate limit: an IPv6 client is its /64, and a flood of addresses does 
   CHECK(refused > 0);  // the newcomers share one bucket
 }
 
-// ---- which traces are kept
-
 TEST_CASE("http: trace sampler: given more requests in a second than it may take, then the next second begins anew") {
   trace_sampler three(100, 3);
   const auto taken_in = [&](std::uint32_t second) {

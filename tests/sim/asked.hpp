@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "behaviors/core/front_door.hpp"
+#include "core/ports/front_door.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::sim {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
+#include <crema/declaration.hpp>
 #include "storage/store.hpp"
 
 namespace crema::sim {

@@ -5,8 +5,9 @@
 #include <string>
 #include <tuple>
 
-#include "behaviors/core/book_sums.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/book_sums.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/layout.hpp"

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/declaration.hpp"
-#include "behaviors/core/front_door.hpp"
+#include <crema/declaration.hpp>
+#include "core/ports/front_door.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
 #include "tests/sim/asked.hpp"

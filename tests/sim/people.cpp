@@ -183,8 +183,6 @@ void people::take_grant(asked& a, const http::response& r) {
   a.granted = std::move(now);
 }
 
-// ---- reading
-
 // Nobody has asked for it to go.
 bool people::stays(const std::string& path) const {
   const auto known = versions_.find(path);

@@ -8,8 +8,8 @@
 #include <deque>
 #include <set>
 
-#include "behaviors/core/json.hpp"
 #include "cluster/door/sharded_door.hpp"
+#include "core/json.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"

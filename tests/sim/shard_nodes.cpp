@@ -162,8 +162,6 @@ class simulated_nodes final : public shard_nodes {
     return cluster::replica_placement{leader.shard, replicas_}.among(cluster::read_nodes(*state), cluster::read_drained(*state));
   }
 
-  // ---- processes
-
   cluster::replica_parts parts_of(host& h) {
     cluster::replica_parts p;
     p.consensus.id = h.id;
@@ -272,8 +270,6 @@ class simulated_nodes final : public shard_nodes {
     if (s.outcome != proposal_result::committed) throw storage::superseded("This node does not lead any more.");
   }
 
-  // ---- links
-
   // A message is what its receiver does; the network carries its number.
   void send(const host& from, std::size_t to, action arrive) {
     network_.send({from.node, to, storage::number_key(messages_.size())}, now_);
@@ -305,8 +301,6 @@ class simulated_nodes final : public shard_nodes {
       if (state.empty() || shards_[h.shard].acting != &h) h.up->replica->receive(m.payload, state, m.snapshot);
     });
   }
-
-  // ---- members
 
   static bool knows_that_it_votes(const host& h) {
     const auto& r = *h.up->replica;
@@ -348,8 +342,6 @@ class simulated_nodes final : public shard_nodes {
     p.replica->agreement().transfer_to(*heir);
   }
 
-  // ---- reads
-
   void await_linearizable(host& h, const cluster::read_handler& go) {
     auto& p = *h.up;
     p.lease_wanted = leads(h);
@@ -374,8 +366,6 @@ class simulated_nodes final : public shard_nodes {
     });
     return true;
   }
-
-  // ---- clients
 
   static std::uint64_t counter_of(const host& h) {
     return storage::read_number(*h.up->replica->state().read(), storage::table::applied, counter_key).value_or(0);
@@ -407,8 +397,6 @@ class simulated_nodes final : public shard_nodes {
       s.counter = std::max(s.counter, seen);
     });
   }
-
-  // ---- trouble
 
   void make_trouble() {
     const auto n = random_.below(nodes_.size());
@@ -448,8 +436,6 @@ class simulated_nodes final : public shard_nodes {
     nodes_[n].dies = true;
     ++out_.lost_disks;
   }
-
-  // ---- the end
 
   std::string lacks_of(const host& h) const {
     const auto* const leader = leader_of(h.shard);

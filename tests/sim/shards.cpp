@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
@@ -25,8 +25,6 @@ namespace crema::sim {
 using std::chrono::milliseconds;
 
 namespace {
-
-// ---- people who call each other
 
 struct peer {
   std::int64_t peer = 0;
@@ -68,8 +66,6 @@ system_declaration people_who_call() {
   return std::move(s).build();
 }
 
-// ---- a canary
-
 // A copy of a leader's state. Its commits return at once, and the other replicas hear of them later, or never.
 class store_ahead_of_majority final : public storage::wrapping_store {
  public:
@@ -101,8 +97,6 @@ class store_ahead_of_majority final : public storage::wrapping_store {
   };
   const proposer propose_;
 };
-
-// ---- the run
 
 const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
@@ -143,8 +137,6 @@ class world {
     friend bool operator==(const said& a, const said& b) { return a.serial == b.serial; }
   };
   using sayings = std::map<pair, std::vector<said>>;
-
-  // ---- nodes
 
   void begin(std::vector<std::unique_ptr<storage::store>> disks) {
     const auto shards = static_cast<shard_id>(disks.size());
@@ -302,8 +294,6 @@ class world {
     while (!under_way_.empty() && under_way_.begin()->first <= now_ms_) under_way_.extract(under_way_.begin()).mapped()();
   }
 
-  // ---- links
-
   void carry(shard_id from, shard_id to, const std::function<void(actors::node&)>& take) {
     const auto arrive = [this, from, to, take] {
       if (acts(machines_[to]) && (!nodes_ || nodes_->reaches(from, to))) take(machines_[to].node->node());
@@ -324,8 +314,6 @@ class world {
           b, [this](const actors::batch_receipt& r) { carry(r.to, r.from, [r](actors::node& sender) { sender.take_receipt(r); }); });
     });
   }
-
-  // ---- the end
 
   std::string rest_lacks() {
     if (auto lacks = nodes_ ? nodes_->rest_lacks() : ""; !lacks.empty()) return lacks;

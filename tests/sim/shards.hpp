@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "behaviors/core/placement.hpp"
+#include <crema/placement.hpp>
 #include "tests/sim/findings.hpp"
 
 namespace crema::sim {

@@ -133,8 +133,6 @@ class simulation {
   }
   milliseconds some_time() { return milliseconds(1 + schedule_.below(5)); }
 
-  // ---- the end
-
   std::string rest_lacks() { return people_.content() ? site_->rest_lacks() : "somebody still waits"; }
   // Faults have ceased: within a bound of virtual time nothing is left to do. Pauses grow while there are only timers to wait for.
   void come_to_rest(trouble& trouble) {

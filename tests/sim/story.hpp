@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include "actors/settings.hpp"
-#include "behaviors/core/declaration.hpp"
 #include "http/message/message.hpp"
 #include "tests/sim/final_state.hpp"
 #include "tests/sim/findings.hpp"

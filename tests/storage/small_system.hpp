@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
 #include "storage/journal/stored_journal.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"

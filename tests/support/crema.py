@@ -119,8 +119,6 @@ class Node:
         self.process = None
         self._local = threading.local()
 
-    # ---- life
-
     def command(self):
         line = [*self.prefix, str(self.binary), "serve", self.system, "--data", str(self.data), "--listen", f"{self.host}:{self.port}"]
         if self.config:
@@ -189,8 +187,6 @@ class Node:
                 return int(line.split()[1]) * 1024
         return 0
 
-    # ---- talk
-
     @property
     def as_manager(self):
         """The headers that management asks for."""
@@ -245,8 +241,6 @@ def set_clock(node, moment):
     by_ms = int((moment - datetime.datetime.now(datetime.UTC)).total_seconds() * 1000)
     assert node.post("/actuator/faults", json={"target": "node", "kind": "jump", "byMs": by_ms}, headers=node.as_manager).ok
 
-
-# ---- the cafeteria
 
 def order_body(phone="01012345678", product="coffee", qty=2, amt=1000):
     return {"phoneNumber": phone, "productName": product, "qty": qty, "amt": amt}

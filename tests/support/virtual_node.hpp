@@ -12,7 +12,7 @@
 
 #include "actors/node.hpp"
 #include "actors/runtime/services.hpp"
-#include "behaviors/core/notification_sink.hpp"
+#include "core/ports/notification_sink.hpp"
 #include "storage/faulty/faulty_store.hpp"
 
 namespace crema::testing {

@@ -76,8 +76,6 @@ def test_the_tokens_of_a_real_provider_count(provider, make_node):
     assert ask(old).status_code == 401
 
 
-# ---- people
-
 SECRET = "secret:+100%"
 
 

@@ -40,8 +40,6 @@ def test_every_block_is_code_or_is_typed(text):
     assert [block.text for block in extract.blocks(text) if block.language == "sh"] == ["tools/build.sh release crema behaviors_tests\n"]
 
 
-# ---- what the rules above would let through is tested, too
-
 @pytest.mark.parametrize("shown, said, is_so", [
     ('{"a":1,…}', '{"a":1,"b":2}\n', True),
     ('{"a":1,…}', '{"a":2,"b":2}', False),

@@ -39,8 +39,6 @@ def test_accessible_and_as_wide_as_a_phone(node, visit, check_accessibility, pat
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
-# ---- overview
-
 def test_what_is_wrong_leads_to_where_it_is_mended(make_node, visit):
     node = make_node()
     page = visit(node, "console")
@@ -78,8 +76,6 @@ def test_charts_ask_only_for_new_points(node, visit):
     expect(page.get_by_role("img", name="Requests and events a second")).to_be_visible()
 
 
-# ---- books
-
 def book(page, sentence):
     return page.get_by_role("listitem").filter(has=page.get_by_role("heading", name=sentence))
 
@@ -112,8 +108,6 @@ def test_books_in_korean(node, visit):
     expect(page.get_by_role("heading", name="유효한 주문마다 결제가 있습니다.")).to_be_visible()
 
 
-# ---- supervision
-
 def test_a_restart_is_told_when_it_happens(make_node, visit):
     node = make_node(DRILL)
     page = visit(node, "console/supervision")
@@ -124,8 +118,6 @@ def test_a_restart_is_told_when_it_happens(make_node, visit):
     expect(changes.get_by_text("was restarted").first).to_be_visible()
     expect(page.get_by_title(re.compile(r"^partition-3, runs.*restarted \d"))).to_be_visible()
 
-
-# ---- contexts
 
 def test_a_context_is_stopped_only_after_a_question(make_node, visit):
     node = make_node()
@@ -156,8 +148,6 @@ def test_an_open_circuit_says_why(make_node, visit):
     expect(bulkhead).to_contain_text("3 of 3 calls had failed, so it opened.")
     expect(bulkhead).to_contain_text("'payment' did not answer in time.")
 
-
-# ---- cluster
 
 def test_a_node_that_stands_alone_says_how_to_make_a_cluster(node, visit):
     page = visit(node, "console/cluster")
@@ -198,8 +188,6 @@ def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility)
     finally:
         cluster.end()
 
-
-# ---- settings
 
 def test_settings_are_found_by_what_they_mean(make_node, visit):
     page = visit(make_node({"http.threads": 3}), "console/settings")

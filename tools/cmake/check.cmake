@@ -11,7 +11,7 @@ if(NOT CLANG_FORMAT OR NOT CLANG_TIDY)
 endif()
 
 set(check_patterns)
-foreach(folder actors app base behaviors bench cluster config http storage tests)
+foreach(folder actors app base behaviors bench cluster config core feed http include storage tests)
   list(APPEND check_patterns ${CMAKE_SOURCE_DIR}/${folder}/*.cpp ${CMAKE_SOURCE_DIR}/${folder}/*.hpp)
 endforeach()
 file(GLOB_RECURSE check_files CONFIGURE_DEPENDS ${check_patterns})
@@ -32,7 +32,7 @@ foreach(file ${check_files})
   add_custom_command(
     OUTPUT ${CMAKE_BINARY_DIR}/${stamp}
     COMMAND ${CLANG_TIDY} -quiet --extra-arg=-Wno-unknown-warning-option -p ${CMAKE_BINARY_DIR}/tidy ${file}
-    COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} -I${CMAKE_SOURCE_DIR} -MM -MT ${stamp} -MF ${stamp}.d ${file}
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} -I${CMAKE_SOURCE_DIR} -I${CMAKE_SOURCE_DIR}/include -MM -MT ${stamp} -MF ${stamp}.d ${file}
     COMMAND ${CMAKE_COMMAND} -E touch ${stamp}
     DEPENDS ${file} ${CMAKE_SOURCE_DIR}/.clang-tidy
     DEPFILE ${CMAKE_BINARY_DIR}/${stamp}.d

@@ -61,8 +61,6 @@ test("a history tells what each event changed", () => {
   assert.deepEqual(changesOf(then, first), [{ name: "qty", before: 2, after: 3 }]);
 });
 
-// ---- pages of a long list
-
 const turn = () => new Promise(resolve => setImmediate(resolve));
 
 function listOf(total: number) {

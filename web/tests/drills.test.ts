@@ -58,8 +58,6 @@ test("a form asks only for what means something to the kind", () => {
   assert.deepEqual([endsTheNode("journal", "torn"), endsTheNode("journal", "slow")], [true, false]);
 });
 
-// ---- putting back
-
 const storage = new Map<string, string>();
 const asked: string[] = [];
 let answers: (() => Response)[] = [];

@@ -15,8 +15,8 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/json.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::breakfast::rules_test {
@@ -58,8 +58,6 @@ const delivery_canceled was_stopped_unknown{11, delivery_status::canceled, false
 deliveries at_the_door(bool auto_ship) { return deliveries{}.where("autoShip", auto_ship); }
 
 }  // namespace
-
-// ---- customer
 
 TEST_CASE("breakfast customer: given nothing, when joined, then the customer is there with all that was said") {
   const auto e = only<customer_joined>(customers{}.when(join{ann}));
@@ -151,8 +149,6 @@ TEST_CASE("breakfast customer: limits hold for a partial change as for a whole c
     CHECK(read_record(*type, json{{"name", std::string(100, 'a')}, {"age", 150}, {"phone", std::string(32, '1')}}).ok());
   }
 }
-
-// ---- foodCatalog
 
 TEST_CASE("breakfast foodCatalog: given nothing, when registered, then it is there, and its whole stock is a change") {
   const auto e = only<catalog_registered>(catalogs{}.when(register_catalog{"toast", 100, 2.5_dec}));
@@ -255,8 +251,6 @@ TEST_CASE("breakfast foodCatalog: a price is answered as a decimal") {
   CHECK(answered(catalog{"toast", 100, 1000_dec, false}) == R"("name":"toast","stock":100,"price":1000.0)");
 }
 
-// ---- order
-
 TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and payment are asked in this order, each by its number") {
   auto past = orders{};
   const auto first = asked(past.when(twenty));
@@ -346,8 +340,6 @@ TEST_CASE("breakfast order: the odd names are answered, and the even ones accept
   CHECK(invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}}), "customerid"));
 }
 
-// ---- pay
-
 TEST_CASE("breakfast pay: given nothing, when to be approved, then it is Paid under the order's number") {
   const auto e = only<paid>(pays{}.when(to_pay));
   CHECK(same(e, was_paid));
@@ -387,8 +379,6 @@ TEST_CASE("breakfast pay: given no payment or one already taken back, when voide
     CHECK(nothing_came_of(past.when(cancel_pay{})));
   }
 }
-
-// ---- delivery
 
 TEST_CASE("breakfast delivery: given nothing and autoShip off, when prepared, then it is Ordered and waits") {
   const auto e = only<delivery_ordered>(at_the_door(false).when(prepare_delivery{}));
@@ -544,8 +534,6 @@ TEST_CASE("breakfast delivery: given nothing or no cancel, when resumed, then no
   CHECK(nothing_came_of(deliveries::of(was_prepared, was_shipped, was_delivered).when(resume_delivery{})));
 }
 
-// ---- who talks to whom
-
 TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at the order") {
   const auto system = breakfast::breakfast();
   CHECK(names_told_by(system, was_ordered) == std::vector<std::string>{"prepare_delivery"});
@@ -598,8 +586,6 @@ TEST_CASE("breakfast: an order is never gone, everything else can be") {
     CHECK(static_cast<bool>(c.archived) == (c.name != "order"));
   }
 }
-
-// ---- what people look at
 
 TEST_CASE("breakfast myOrders: an order's row follows its delivery") {
   shown<my_order> page(breakfast::breakfast(), "myOrder");

@@ -63,8 +63,6 @@ def counted(node):
     return tuple(total(node, c) for c in ("orders", "pays", "deliveries", "myOrders"))
 
 
-# ---- customers
-
 def test_a_customer_joins_changes_and_leaves(node):
     answer = node.post("/customers", json={"name": "Kim", "phone": "010-1", "address": "Seoul", "age": "30"})
     assert resource(answer, "customer", 201) == {"name": "Kim", "phone": "010-1", "address": "Seoul", "age": 30}
@@ -119,8 +117,6 @@ def test_a_bad_customer_is_refused(node, body, status, named):
         refused(node.patch(f"/customers/{customer}", json=body), status, named)
     assert (total(node, "customers"), node.get(f"/customers/{customer}").json()) == before
 
-
-# ---- the catalogue
 
 def test_a_price_is_a_decimal(node):
     for price, answered in [(1000, "1000.0"), ("1000", "1000.0"), (1000.0, "1000.0"), (12.5, "12.5"), ("0.1", "0.1"), (0, "0.0")]:
@@ -198,8 +194,6 @@ def test_the_catalogue_view(node):
     order(node, join(node), catalog, 3)
     wait_until(lambda: shown_stock(node, catalog) == 1, what="the view follows the stock")
 
-
-# ---- orders
 
 def test_an_order_takes_stock_and_is_paid(node):
     customer, catalog = join(node), offer(node, stock=100, price=1000)
@@ -314,8 +308,6 @@ def test_an_order_under_a_key_takes_stock_once(node):
     assert first.headers["Location"] == second.headers["Location"] and stock(node, catalog) == 96
 
 
-# ---- deliveries
-
 def test_the_delivery_team_confirms(manual):
     customer, catalog = join(manual), offer(manual)
     order_id = order(manual, customer, catalog)
@@ -364,8 +356,6 @@ def test_a_delivery_that_was_sent_by_mistake_is_put_back(manual):
 def test_a_delivery_that_is_not_there(node):
     refused(set_status(node, "/deliveries/99999999", START), 404)
 
-
-# ---- cancels
 
 @pytest.mark.parametrize("steps", [[], [START]])
 def test_a_cancel_takes_everything_back(manual, steps):
@@ -436,8 +426,6 @@ def test_a_cancel_into_a_removed_catalogue(node):
     assert node.get("/actuator/deadletters").json() == [] and node.get(f"/foodCatalogs/{catalog}").status_code == 404
 
 
-# ---- finders, verbs, documents
-
 def test_finders_find_their_own_only(node):
     customer, other, catalog = join(node), join(node), offer(node)
     mine = [order(node, customer, catalog) for _ in range(2)]
@@ -480,8 +468,6 @@ def test_documents(node):
 def test_contexts(node):
     assert [c["name"] for c in node.get("/actuator/contexts").json()] == ["customer", "foodCatalog", "order", "pay", "delivery"]
 
-
-# ---- events
 
 def test_events_of_the_whole_flow(make_node):
     fresh = make_node({"breakfast.autoShip": "false"})

@@ -11,6 +11,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
+#include "core/codec.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::cafeteria::rules_test {
@@ -70,8 +71,6 @@ void comes_back(const T& object) {
 }
 
 }  // namespace
-
-// ---- order
 
 TEST_CASE("order: given nothing, when placed, then it asks for the payment, undone by voiding it") {
   const auto r = orders{}.when(two_coffees);
@@ -138,8 +137,6 @@ TEST_CASE("order: given an order that stands or none, when a cancel is reverted,
   CHECK(nothing_came_of(orders::of(was_ordered, was_canceled, was_reverted).when(revert_cancel{11, 1})));
   CHECK(nothing_came_of(orders{}.when(revert_cancel{11, 1})));
 }
-
-// ---- payment
 
 TEST_CASE("payment: given nothing, when to be approved, then it asks to count the sale of this month, undone by uncounting it as void") {
   const auto r = payments{}.when(pay);
@@ -230,8 +227,6 @@ TEST_CASE("payment: given no payment or one already taken back, when voided or c
     CHECK(nothing_came_of(past.when(cancel_payment{11})));
   }
 }
-
-// ---- drink
 
 TEST_CASE("drink: given nothing, when the payment is approved, then the barista knows it") {
   const auto e = only<drink_ordered>(drinks{}.when(brew));
@@ -337,8 +332,6 @@ TEST_CASE("drink: given the cancel comes before the drink is known, then the dri
   CHECK(after.state.phone_number == phone);
 }
 
-// ---- sale
-
 TEST_CASE("sale: given nothing, when an order is counted, then the sum is its amount") {
   const auto e = only<sale_counted>(sales{}.when(count));
   CHECK(e.sum_amt == 1000);
@@ -395,8 +388,6 @@ TEST_CASE("sale: two pairs of phone and month never share a key") {
   CHECK(sale_key("202102", phone) != sale_key("202103", phone));
   CHECK(sale_key("202102", "1|2") != sale_key("202102", "12"));
 }
-
-// ---- the whole
 
 TEST_CASE("cafeteria: the declaration is sound, and its numbering begins as what is on disk") {
   const auto system = crema::cafeteria::cafeteria();

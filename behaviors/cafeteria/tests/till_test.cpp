@@ -6,7 +6,7 @@
 #include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "behaviors/cafeteria/shop.hpp"
-#include "behaviors/core/stored.hpp"
+#include "core/stored.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::cafeteria::till_test {

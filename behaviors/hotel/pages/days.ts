@@ -81,8 +81,6 @@ export function choose({ startDate, endDate }: Choice, day: Day, taken: readonly
   return met ? { met } : { startDate: day };
 }
 
-// ---- as the reader's language writes them
-
 const write = (day: Day, how: Intl.DateTimeFormatOptions) => calendarFormat(how).format(new Date(day));
 
 const short = { weekday: "short", day: "numeric", month: "short", year: "numeric" } as const;

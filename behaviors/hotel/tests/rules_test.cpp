@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "behaviors/core/json.hpp"
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
 #include "behaviors/hotel/calendar.hpp"
 #include "behaviors/hotel/mypage.hpp"
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
+#include "core/json.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::hotel::rules_test {
@@ -59,8 +59,6 @@ books at_the_desk() { return guest_asks().where("rejectOverlaps", false).with(ro
 
 }  // namespace
 
-// ---- room
-
 TEST_CASE("hotel room: given nothing, when registered, then it is Registered as the host says") {
   const auto e = only<room_registered>(rooms{}.when(register_room{1500, 20, "Sea view"}));
   CHECK(same(e, was_registered));
@@ -97,8 +95,6 @@ TEST_CASE("hotel room: given a room was never registered, when checked, then it 
   CHECK_FALSE(only_answer<room_registered>(rooms{}.where("requireRoom", false).when(check_room{})).host_id.has_value());
   CHECK(invalid(rooms{}.where("requireRoom", true).when(check_room{}), "roomId"));
 }
-
-// ---- book
 
 TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it asks for the payment, undone by voiding it") {
   const auto r = at_the_desk().when(three_nights);
@@ -250,8 +246,6 @@ TEST_CASE("hotel book: given nothing, when canceled, then there is no such booki
   CHECK(not_found(at_the_desk().when(cancel_booking{})));
 }
 
-// ---- pay
-
 TEST_CASE("hotel pay: given nothing, when to be approved, then it is PayApproved") {
   const auto e = only<payment_approved>(payments{}.when(to_pay));
   CHECK(same(e, was_paid));
@@ -293,8 +287,6 @@ TEST_CASE("hotel pay: given no payment or one already taken back, when voided or
   }
 }
 
-// ---- alarm
-
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
   const send_alarm c{11, 4711, "guest 10", booking_step::booked};
   const auto by_default = only<notified>(alarms{}.under(defaults_of(hotel::hotel())).when(c));
@@ -335,8 +327,6 @@ TEST_CASE("hotel alarm: given a step that comes early, then those before it are 
         std::vector<std::string>{"Hello Your payment is approved", "Hello Your booking is canceled", "Hello Your payment is canceled"});
   CHECK(nothing_came_of(past.when(send_alarm{11, 11, "guest 10", booking_step::canceled})));
 }
-
-// ---- calendar
 
 TEST_CASE("hotel calendar: given a free room, when a stay is reserved, then it is kept") {
   const auto e = only<stay_reserved>(calendars{}.when(stay_of(11, may_5, may_8)));
@@ -459,8 +449,6 @@ TEST_CASE("hotel calendar: each room has its own") {
   CHECK(key_of(value::of(release_stay{1, 11})) == calendar_key(1));
 }
 
-// ---- who talks to whom
-
 TEST_CASE("hotel: guest and host are told of the booking and of the payment") {
   const auto system = hotel::hotel();
   const auto booking = told_by(system, was_booked);
@@ -554,8 +542,6 @@ TEST_CASE("hotel: only a voided payment is gone") {
   CHECK(system.context_named("pay").archived(&voided));
 }
 
-// ---- what people look at
-
 TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the chain's events") {
   const mypage paid_and_booked{11, 1, 10, 20, 1000, may_5, may_8, book_status::booked, pay_status::approved};
   shown<mypage> page(hotel::hotel(), "mypage");
@@ -577,8 +563,6 @@ TEST_CASE("hotel mypage: what is canceled without a row makes none") {
   page.take(was_canceled).take(was_refunded);
   CHECK(page.size() == 0);
 }
-
-// ---- what is sent and answered
 
 TEST_CASE("hotel: dates come in three forms and are answered in one") {
   const nlohmann::json body{{"roomId", 1}, {"price", 1000}};

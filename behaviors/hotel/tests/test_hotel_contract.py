@@ -53,8 +53,6 @@ def is_canceled(node, booking):
     return page(node, booking)["bookStatus"] == "BookCanceled"
 
 
-# ---- rooms
-
 def test_a_room_needs_its_price_only(node):
     answer = node.post("/rooms", json={"price": 1500})
     assert resource(answer, "room", 201) == {"price": 1500, "hostId": None, "name": None, "status": "Registered"}
@@ -108,8 +106,6 @@ def test_rooms_up_to_a_price(make_node):
     assert up_to(10**9) == [0, 100, 500, 501, 900]
     refused(fresh.get("/rooms/search/findByPriceLessThanEqual?price=cheap"), 400, "price")
 
-
-# ---- bookings
 
 def test_a_booking_comes_with_its_payment(node, number):
     answer = node.post("/books", json={"roomId": number, "price": 1000, "hostId": 10, "guestId": number, **STAY})
@@ -200,8 +196,6 @@ def test_a_booking_without_a_required_field_is_422(node, missing):
     refused(node.post("/books", json=body), 422, missing)
 
 
-# ---- what guest and host are told and see
-
 def test_guest_and_host_are_each_told_of_booking_and_payment(node, number):
     booking = book(node, guestId=number, hostId=number + 1)
     said = told(node, booking, 4)
@@ -238,8 +232,6 @@ def test_finders_of_the_page(node, number):
     assert list(find(node, "mypages", "findByGuestId", guestId=number)) == mine
     assert list(find(node, "mypages", "findByHostId", hostId=number + 1)) == [*mine, other]
 
-
-# ---- cancel
 
 def test_a_cancel_takes_the_payment_back_and_tells_the_guest(node, number):
     booking = settled(node, book(node, guestId=number, hostId=number + 1))
@@ -301,8 +293,6 @@ def test_a_booking_that_is_not_there_cannot_be_canceled(node):
     refused(node.delete("/books/99999999"), 404)
 
 
-# ---- settings
-
 def test_with_require_room_only_a_registered_room_can_be_booked(make_node):
     fresh = make_node({"hotel.requireRoom": "true"})
     room, _ = create(fresh, "/rooms", {"price": 1})
@@ -363,8 +353,6 @@ def test_a_removed_room_cannot_be_booked(node):
     refused(node.post("/books", json={"roomId": room, "price": 1, **STAY}), 422, f"room {room}")
 
 
-# ---- idempotency, finders, verbs, documents
-
 def test_a_booking_under_a_key_is_made_once(node, number):
     headers = {"Idempotency-Key": f"book-{number}"}
     body = {"roomId": number, "price": 1, **STAY}
@@ -406,8 +394,6 @@ def test_contexts(node):
     names = [c["name"] for c in node.get("/actuator/contexts").json()]
     assert names[:5] == ["room", "book", "pay", "mypage", "alarm"]
 
-
-# ---- events
 
 def test_events_of_the_whole_flow(make_node):
     fresh = make_node()

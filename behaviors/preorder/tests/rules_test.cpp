@@ -8,13 +8,13 @@
 #include <string_view>
 #include <vector>
 
-#include "behaviors/core/codec.hpp"
-#include "behaviors/core/json.hpp"
 #include "behaviors/preorder/fields.hpp"
 #include "behaviors/preorder/my_reservation.hpp"
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"
 #include "behaviors/preorder/reservation.hpp"
+#include "core/codec.hpp"
+#include "core/json.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::preorder::rules_test {
@@ -51,8 +51,6 @@ const receipt_cancelled was_withdrawn{{11, 11, 7, 3, "Phone", 900, receipt_statu
 std::string digits(std::size_t n) { return std::string("1234567890123456789012345").substr(0, n); }
 
 }  // namespace
-
-// ---- prereservation
 
 TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for the payment, undone by voiding it") {
   const auto a = asked(reservations{}.when(a_phone));
@@ -120,8 +118,6 @@ TEST_CASE("preorder reservation: given nothing or a cancelled one, when cancelle
     CHECK(not_found(past.when(cancel_reservation{})));
 }
 
-// ---- payment
-
 TEST_CASE("preorder payment: given nothing, when to be paid, then it is paid") {
   const auto e = only<payment_created>(payments{}.when(to_pay));
   CHECK(same(e, was_paid));
@@ -160,8 +156,6 @@ TEST_CASE("preorder payment: given a voided payment, when to be paid, then it be
   CHECK(past.then(e).exists);
 }
 
-// ---- receipt
-
 TEST_CASE("preorder receipt: given nothing, when issued, then the phone is expected 21 days after the payment, not after the receipt") {
   const auto e = only<receipt_created>(receipts{}.at(later).when(to_issue));
   CHECK(same(e, was_issued));
@@ -188,8 +182,6 @@ TEST_CASE("preorder receipt: given a receipt, when cancelled, then it is receipt
   CHECK(nothing_came_of(after.when(cancel_receipt{})));
   CHECK(nothing_came_of(receipts{}.when(cancel_receipt{})));
 }
-
-// ---- card numbers
 
 TEST_CASE("preorder card: 12 to 19 digits are masked, fewer or more are no card number") {
   for (std::size_t n = 0; n <= 25; ++n) {
@@ -287,8 +279,6 @@ TEST_CASE("preorder: only the user is required, and the limits hold") {
   CHECK(read_record(type, json{{"userId", 7}, {"status", nullptr}}).ok());
 }
 
-// ---- who talks to whom
-
 TEST_CASE("preorder: a payment issues the receipt, dated by the payment") {
   const auto all = told_by(preorder::preorder(), was_paid);
   REQUIRE(all.size() == 1);
@@ -328,8 +318,6 @@ TEST_CASE("preorder: what is cancelled leaves its collection") {
   CHECK_FALSE(system.context_named("receipt").archived(&issued));
   CHECK(system.context_named("receipt").archived(&withdrawn));
 }
-
-// ---- what people look at
 
 TEST_CASE("preorder myReservations: a row gathers reservation, payment and receipt, and stays when they are cancelled") {
   shown<my_reservation> page(preorder::preorder(), "myReservation");

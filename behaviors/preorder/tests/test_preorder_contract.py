@@ -45,8 +45,6 @@ def timeless(fields):
     return {k: v for k, v in fields.items() if k not in ("createdAt", "modifiedAt", "expectedDeliveryAt")}
 
 
-# ---- reservations, payments, receipts
-
 def test_a_reservation_with_all_its_fields(node, user):
     body = resource(node.post("/preReservations", json={"userId": user, **WHOLE}), "preReservation", 201)
     assert timeless(body) == {"userId": user, **WHOLE, "cardNo": MASKED}
@@ -122,8 +120,6 @@ def test_a_reservation_under_a_key_is_made_and_paid_once(node, user):
     assert len(find(node, "myReservations", "findByUserId", userId=user)) == 1
 
 
-# ---- cancel
-
 def is_cancelled(node, reservation):
     """Payment and receipt have left; the view keeps the row, cancelled."""
     for path in (f"/payments/{reservation}", f"/receipts/{reservation}"):
@@ -198,8 +194,6 @@ def test_a_canceled_reservation_keeps_its_history(node):
     assert told[1]["status"] == "reservation_cancelled" and instant(told[1]["modifiedAt"]) >= instant(told[0]["createdAt"])
 
 
-# ---- a payment that fails
-
 @pytest.mark.parametrize("settings,stopped,status", [
     ({}, True, 503),
     ({"payment.slow.minMs": 400, "payment.slow.maxMs": 400, "payment.bulkhead.callTimeoutMs": 50}, False, 504),
@@ -227,8 +221,6 @@ def test_without_its_payment_there_is_no_reservation(make_node, settings, stoppe
     if stopped:
         assert complete(fresh, reserve(fresh, 5)) != reservation
 
-
-# ---- the card number
 
 CARD, DIGITS = "9876-5432-1098-7654", "9876543210987654"
 CARD_MASKED = "9876-****-****-7654"
@@ -330,8 +322,6 @@ def test_the_whole_card_number_is_nowhere(make_node):
     nowhere(fresh)
 
 
-# ---- finders, verbs, documents
-
 def test_finders(node, user):
     mine = [complete(node, reserve(node, user)) for _ in range(2)]
     complete(node, reserve(node, user + 1))
@@ -365,8 +355,6 @@ def test_documents(node):
 def test_contexts(node):
     assert [c["name"] for c in node.get("/actuator/contexts").json()] == ["prereservation", "payment", "receipt", "myreservation"]
 
-
-# ---- events
 
 def test_events_of_the_whole_flow(make_node):
     fresh = make_node()

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "behaviors/core/json.hpp"
 #include "behaviors/rewards/gift.hpp"
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/mypage.hpp"
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/wallet.hpp"
+#include "core/json.hpp"
 #include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::rewards::rules_test {
@@ -36,8 +36,6 @@ const gift_exchanged was_handed_out{{11, gift_status::exchanged}};
 const gift_returned was_returned{{11, gift_status::exchanged}};
 
 }  // namespace
-
-// ---- mission
 
 TEST_CASE("rewards mission: given nothing, when achieved, then it is Achieved by its customer, without a reward yet") {
   const auto e = only<mission_achieved>(missions{}.when(achieve_mission{7, mission_status::achieved}));
@@ -66,8 +64,6 @@ TEST_CASE("rewards mission: given nothing, when rewarded, then nothing changes")
   CHECK(nothing_came_of(missions{}.when(reward_mission{11})));
 }
 
-// ---- reward
-
 TEST_CASE("rewards reward: given nothing, when allocated, then it is RewardAllocated") {
   const auto e = only<reward_allocated>(all_rewards{}.when(allocate_reward{11, 7}));
   CHECK(same(e, was_allocated));
@@ -89,8 +85,6 @@ TEST_CASE("rewards reward: given RewardExchanged or nothing, when exchanged, the
   CHECK(nothing_came_of(all_rewards::of(was_allocated, was_claimed).when(exchange_reward{})));
   CHECK(nothing_came_of(all_rewards{}.when(exchange_reward{})));
 }
-
-// ---- wallet
 
 TEST_CASE("rewards wallet: given nothing, when created, then it is Created") {
   const auto e = only<wallet_created>(wallets{}.when(create_wallet{11, 7}));
@@ -127,8 +121,6 @@ TEST_CASE("rewards wallet: given nothing, when exchanged, then there is no such 
   CHECK(not_found(wallets{}.when(exchange_wallet{})));
 }
 
-// ---- gift
-
 TEST_CASE("rewards gift: given nothing, when exchanged, then it is handed out for its wallet") {
   const auto e = only<gift_exchanged>(gifts{}.when(exchange_gift{11}));
   CHECK(same(e, was_handed_out));
@@ -162,8 +154,6 @@ TEST_CASE("rewards gift: given a returned gift, when exchanged, then it is hande
   CHECK(same(e, was_handed_out));
   CHECK(past.then(e).exists);
 }
-
-// ---- who talks to whom
 
 TEST_CASE("rewards: an achieved mission allocates the reward of its own number") {
   const auto all = told_by(rewards::rewards(), was_achieved);
@@ -200,8 +190,6 @@ TEST_CASE("rewards: only the gift can be gone") {
   CHECK_FALSE(is_archived(&handed_out));
   CHECK(is_archived(&returned));
 }
-
-// ---- what people look at
 
 TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift as they come") {
   shown<mypage> page(rewards::rewards(), "mypage");

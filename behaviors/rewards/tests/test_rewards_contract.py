@@ -39,8 +39,6 @@ def customer(rng):
     return rng.randrange(10**6, 10**12)
 
 
-# ---- missions, rewards, wallets
-
 def test_a_mission_is_answered_at_once_without_its_reward(node, customer):
     answer = node.post("/missions", json={"customerId": customer, "status": "Achieved"})
     assert resource(answer, "mission", 201) == {"customerId": customer, "rewardId": None, "status": "Achieved"}
@@ -88,8 +86,6 @@ def test_a_bad_mission_is_refused_and_nothing_is_kept(node, body, status, named)
     refused(node.post("/missions", json=body), status, named)
     assert total(node, "missions") == before
 
-
-# ---- the exchange
 
 def test_an_exchange_hands_out_a_gift_and_the_reward_follows(node, customer):
     wallet = rewarded(node, customer)
@@ -158,8 +154,6 @@ def test_a_stale_if_match_keeps_the_wallet(node, customer):
     assert exchange(node, wallet, headers={"If-Match": tag}).status_code == 200
 
 
-# ---- finders, verbs, documents
-
 def test_finders(node, customer):
     missions = [rewarded(node, customer) for _ in range(2)]
     other = rewarded(node, customer + 1)
@@ -196,8 +190,6 @@ def test_documents(node):
 def test_contexts(node):
     assert [c["name"] for c in node.get("/actuator/contexts").json()] == ["mission", "reward", "wallet", "gift", "mypage"]
 
-
-# ---- events
 
 def test_events_of_the_whole_flow(make_node):
     fresh = make_node()

@@ -19,7 +19,7 @@ struct kept {
   explicit kept(std::string system = {}) : h(std::move(system)) {}
   void take(std::int64_t after_ms = 5000) {
     at_ms += after_ms;
-    h.add(m.read(), next_offset, process, {{1'000'000 + at_ms}, at_ms});
+    h.add(m.read(), next_offset, process, {1'000'000 + at_ms, at_ms});
   }
   void answer(const std::string& route, const std::string& status, double seconds, int times = 1) {
     m.make_counter("crema_http_requests_total", "", {{"route", route}, {"method", "GET"}, {"status", status}}).add(times);
@@ -106,7 +106,7 @@ TEST_CASE("history: it is an hour long, and of steps that were missed nothing is
   k.take(15000);
   const auto shown = k.h.last(history::points_max);
   REQUIRE(shown.points.size() == 5);
-  CHECK(shown.to.ms == 1'000'000 + k.at_ms);
+  CHECK(shown.to_ms == 1'000'000 + k.at_ms);
   const auto memory = static_cast<std::size_t>(figure::memory_mb);
   CHECK(std::isnan(shown.points[2][memory]));
   CHECK(std::isnan(shown.points[3][memory]));

@@ -3,6 +3,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "core/codec.hpp"
 #include "tests/cluster/links/linked_node.hpp"
 
 namespace crema::cluster::files_test {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/links/frame.hpp"
+#include "core/codec.hpp"
 
 namespace crema::cluster::frames_test {
 

@@ -150,8 +150,6 @@ class site_of_cluster final : public site {
   fs::path directory_of(replica_id id) const { return scratch_.root / std::to_string(id); }
   bool is_running(const machine& m) const { return m.node->is_up() && m.paused_until_ms <= now_ms_; }
 
-  // ---- processes
-
   // What a node does may end it, or the power of all. Nothing: it did not come to its end.
   template <class Act>
   std::optional<bool> guard(machine& m, Act act) {
@@ -192,8 +190,6 @@ class site_of_cluster final : public site {
     if (plan_.broken == canary::answer_before_sync) disk().ignore_syncs();
   }
 
-  // ---- time and links
-
   void live_a_moment() {
     ++now_ms_;
     for (auto& d : network_.arrivals(static_cast<std::uint64_t>(now_ms_))) {
@@ -227,8 +223,6 @@ class site_of_cluster final : public site {
     network_.send(std::move(d), static_cast<std::uint64_t>(now_ms_));
   }
 
-  // ---- faults
-
   bool strike(machine& m, const fault& f, std::uint64_t more) {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
     constexpr std::uint64_t soon = 100;  // operations
@@ -256,8 +250,6 @@ class site_of_cluster final : public site {
       default: return false;
     }
   }
-
-  // ---- the end
 
   bool is_whole() {
     return std::all_of(machines_.begin(), machines_.end(), [this](auto& m) {

@@ -125,8 +125,6 @@ void cluster_node::await_linearizable(cluster::read_handler go) {
 
 std::string cluster_node::history() const { return storage::find_history(state_).value_or(""); }
 
-// ---- the process
-
 void cluster_node::start() {
   replica_ = std::make_unique<cluster::replica>(replica_parts_of());
   door_ = std::make_unique<cluster::clustered_door>(door_parts_of());
@@ -196,8 +194,6 @@ void cluster_node::advance() {
   replica_->advance();
 }
 
-// ---- the lead
-
 bool cluster_node::leads() const { return replica_->is_ready_to_lead(); }
 bool cluster_node::leads_as_before() const { return leads() && replica_->agreement().status().term == acting_term_; }
 
@@ -261,8 +257,6 @@ void cluster_node::end_acting() {
   notices_at_ms_ = 0;
   acts_ = false;
 }
-
-// ---- what waits for a majority
 
 void cluster_node::run(std::function<void()> work) {
   decision_.reset();

@@ -318,8 +318,6 @@ TEST_CASE("whole: what is made is its owner's alone") {
   CHECK(looked_at >= 8);
 }
 
-// ---- one system or several
-
 TEST_CASE("whole: a directory of one system is not one of several, nor the other way round") {
   temporary_directory single, several, beside;
   put(*open_lmdb(single.path), "a", "1");
@@ -356,8 +354,6 @@ TEST_CASE("whole: a note of contents that cannot be understood is refused") {
   fs::remove(d.path / "contents");
   CHECK(open_lmdb(d.path)->doubt().empty());
 }
-
-// ---- copies
 
 TEST_CASE("whole: a copy takes its final name when it is whole, needs no check, and can be stopped") {
   temporary_directory d, other;

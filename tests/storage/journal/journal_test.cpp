@@ -55,8 +55,6 @@ std::unique_ptr<store> five_cups() {
 
 }  // namespace
 
-// ---- the outbox
-
 TEST_CASE("log: given a message put and consumed in one batch, then the outbox never saw it") {
   auto disk = make_memory_store();
   hand h(*disk);
@@ -117,8 +115,6 @@ TEST_CASE("log: given a timer, when it fires, then it leaves the timers and its 
     CHECK(count(*disk, table::outbox) == 1);
   }
 }
-
-// ---- the chain
 
 TEST_CASE("log: given a reopened store, then the chain and the numbers go on where they ended") {
   auto disk = make_memory_store();
@@ -206,8 +202,6 @@ TEST_CASE("log: given records of several partitions, then they are read in log o
   CHECK(page.at_end);
 }
 
-// ---- derived rows
-
 TEST_CASE("log: given an aggregate that goes and comes back, then row, count and index follow") {
   auto disk = make_memory_store();
   hand h(*disk);
@@ -261,8 +255,6 @@ TEST_CASE("log: given an idempotency key, then the answer is kept with it, also 
   CHECK(answer(1) == 1);
   CHECK(answer(2) == 2);
 }
-
-// ---- queries
 
 TEST_CASE("queries: a page counts from the oldest or the newest and knows the total") {
   const auto disk = five_cups();

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/codec.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::record_test {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/homes.hpp"
 #include "tests/storage/small_system.hpp"

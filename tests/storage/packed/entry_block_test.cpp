@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-#include "behaviors/core/codec.hpp"
+#include "core/codec.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "behaviors/core/system_builder.hpp"
+#include <crema/system_builder.hpp>
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/queries.hpp"

@@ -202,8 +202,6 @@ export const drills: readonly Drill[] = [
   },
 ];
 
-// ---- a drill on the page
-
 type Verdict = "yes" | "notYet" | "no";
 
 const isBusy = signal(false); // one at a time, or nobody knows what led to what

@@ -8,8 +8,6 @@ import { prefix } from "../../core/site";
 import type { Bulkheads, Circuit, ClusterState, ContextState, CountedBooks, Fault, Spans } from "../answers";
 import { ofShard, shardsOf } from "../shards";
 
-// ---- putting back
-
 interface Undo {
   readonly method: "POST" | "PATCH" | "DELETE";
   readonly path: string;
@@ -88,8 +86,6 @@ export class PutBack {
   }
 }
 
-// ---- the systems
-
 /** What a drill has to know of a system: which request begins the whole way, and which contexts take part in it. */
 export interface Subject {
   /** The collection whose rows customers make. */
@@ -136,8 +132,6 @@ function cancelOf({ canRemove, commands }: Collection) {
   const cancel = commands.find(({ status, fields }) => status && /cancel/i.test(status) && fields.length === 0);
   return cancel && { method: "PATCH" as const, body: { status: cancel.status } };
 }
-
-// ---- what is seen
 
 /** What is seen of a node while a drill runs. */
 export interface Facts {
@@ -219,8 +213,6 @@ async function timeOfRefusal(): Promise<number | undefined> {
   return took[Math.floor(took.length / 2)];
 }
 
-// ---- the lab
-
 const LOOK_EVERY_MS = 700;
 const LONGEST_MS = 90_000; // a fault ends by then, also if nobody is left to heal it
 const ORDERS_MOST = 400;
@@ -267,8 +259,6 @@ export class Lab {
     }
   }
 
-  // ---- breaking things
-
   /** In every shard: orders go to any of them. */
   async fault(fields: Readonly<Record<string, unknown>>): Promise<void> {
     const body = { durationMs: LONGEST_MS, note: "drill", ...fields };
@@ -292,8 +282,6 @@ export class Lab {
   heal(): Promise<void> {
     return this.back.now("/actuator/faults");
   }
-
-  // ---- looking
 
   /** False: it did not come true in time. */
   async until(condition: (facts: Facts) => boolean, ms: number): Promise<boolean> {
@@ -319,8 +307,6 @@ export class Lab {
       await sleep(LOOK_EVERY_MS);
     }
   }
-
-  // ---- ordering
 
   private collection(name: string): Collection | undefined {
     return this.declaration.collections.find(collection => collection.name === name);

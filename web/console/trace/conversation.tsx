@@ -27,8 +27,6 @@ import {
 } from "./steps";
 import { say } from "./texts";
 
-// ---- the sequence diagram
-
 const COLUMN = 150;
 const LINE = 34;
 const HEAD = 34;
@@ -143,8 +141,6 @@ function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
   );
 }
 
-// ---- bars of time, and spans
-
 interface BarProps {
   readonly whole: Period;
   /** Until `begins` it waits: drawn lighter. */
@@ -222,8 +218,6 @@ export function SpanTable({ traceId }: { traceId: string }) {
     </Wide>
   );
 }
-
-// ---- steps
 
 // The events of one record have the places from its number on.
 function RecordedEvents({ step }: { step: Step }) {

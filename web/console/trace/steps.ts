@@ -39,8 +39,6 @@ export function periodOf(steps: readonly Placed[]): Period {
 /** What came to the aggregate: "make_drink"; empty for a request. */
 export const messageOf = ({ cause, message = "" }: Step): string => (cause === "request" ? "" : message);
 
-// ---- messages between contexts
-
 export interface Arrow {
   readonly kind: "ask" | "reply" | "message";
   /** Positions in `participants`. */
@@ -102,8 +100,6 @@ export function sequenceOf(steps: readonly Placed[]): Sequence {
   }
   return { participants, lines };
 }
-
-// ---- spans
 
 export type Span = components["schemas"]["spans"]["spans"][number];
 

@@ -1,0 +1,135 @@
+// Texts as people read them: characters, not bytes, and none that plays tricks on a terminal or on a reader of a log.
+// Also hexadecimal and percent encoding, and text_appender, which joins short pieces fast. Pure; any thread.
+#pragma once
+
+#include <array>
+#include <charconv>
+#include <concepts>
+#include <cstddef>
+#include <cstring>
+#include <string>
+#include <string_view>
+
+namespace crema {
+
+/// Well-formed UTF-8 (RFC 3629: no overlong form, no surrogate, nothing above U+10FFFF).
+bool is_utf8(std::string_view text) noexcept;
+
+inline constexpr char32_t no_character = 0xFFFFFFFF;
+/// The character at `at`, which is moved behind it. Where there is none: no_character, and one byte.
+char32_t take_character(std::string_view text, std::size_t& at) noexcept;
+
+/// Acts instead of being read: see visible().
+bool is_acting(char32_t c) noexcept;
+/// "\u202e".
+void append_written_out(std::string& out, char32_t acting);
+
+/// Removes `c` from the beginning of `text`, if it is there.
+inline bool take(std::string_view& text, char c) noexcept {
+  if (!text.starts_with(c)) return false;
+  text.remove_prefix(1);
+  return true;
+}
+
+/// Without blanks and tabs at both ends, as HTTP and its neighbours have them around values.
+std::string_view trimmed(std::string_view text) noexcept;
+
+/// Two lower-case hexadecimal digits a byte.
+void write_hex(char* to, std::string_view bytes) noexcept;
+void append_hex(std::string& out, std::string_view bytes);
+std::string to_hex(std::string_view bytes);
+/// 0 to 15, of either case; -1: it is none.
+int hex_digit(char c) noexcept;
+
+/// As URLs have it (RFC 3986, 2.1): each byte for which `stays` is false as "%2F".
+template <class Stays>
+std::string percent_encoded(std::string_view text, Stays stays) {
+  std::string out;
+  out.reserve(text.size());
+  for (const char c : text) {
+    if (stays(static_cast<unsigned char>(c))) {
+      out += c;
+    } else {
+      constexpr std::string_view digits = "0123456789ABCDEF";
+      (out += '%') += digits[static_cast<unsigned char>(c) >> 4U];
+      out += digits[static_cast<unsigned char>(c) & 15U];
+    }
+  }
+  return out;
+}
+/// Letters, digits and "-._~" mean the same with and without it.
+constexpr bool is_unreserved(int c) noexcept {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
+}
+
+/// Unicode code points, as JSON Schema counts a length. `text` is UTF-8.
+std::size_t character_count(std::string_view text) noexcept;
+
+/// `text` with what acts instead of being read written out: control characters (C0, DEL, C1), those that turn the direction of writing,
+/// and the line and paragraph separators as "\u202e", bytes that are no UTF-8 as "\x9b". Characters of `kept` stay.
+std::string visible(std::string_view text, std::string_view kept = {});
+bool is_visible(std::string_view text, std::string_view kept = {}) noexcept;  ///< visible() would change nothing
+
+/// Copies without a call where there are up to 32 bytes: as their beginning and their end, which may overlap.
+[[gnu::always_inline]] inline void copy_short(char* to, std::string_view piece) noexcept {
+  const auto size = piece.size();
+  const char* const from = piece.data();
+  if (size > 32) {
+    std::memmove(to, from, size);
+  } else if (size > 16) {
+    std::memcpy(to, from, 16);
+    std::memcpy(to + size - 16, from + size - 16, 16);
+  } else if (size >= 8) {
+    std::memcpy(to, from, 8);
+    std::memcpy(to + size - 8, from + size - 8, 8);
+  } else if (size >= 4) {
+    std::memcpy(to, from, 4);
+    std::memcpy(to + size - 4, from + size - 4, 4);
+  } else if (size > 0) {
+    to[0] = from[0];
+    to[size / 2] = from[size / 2];
+    to[size - 1] = from[size - 1];
+  }
+}
+
+/// Appends many short pieces to a text in one step. std::string takes a call for each piece, which is much of the time that an event's JSON
+/// takes. What is appended is in the text only after flush().
+class text_appender {
+ public:
+  explicit text_appender(std::string& to) noexcept : to_(to) {}
+
+  /// Room for `count` characters, 512 at the most, which the caller fills.
+  [[gnu::always_inline]] char* extend(std::size_t count) {
+    if (count > room_.size() - used_) flush();
+    used_ += count;
+    return room_.data() + (used_ - count);
+  }
+  void push_back(char c) { *extend(1) = c; }
+  [[gnu::always_inline]] text_appender& append(std::string_view piece) {
+    if (piece.size() > room_.size())
+      flush().append(piece);
+    else
+      copy_short(extend(piece.size()), piece);
+    return *this;
+  }
+  template <std::integral Number>
+  text_appender& append_number(Number n) {
+    constexpr std::size_t digits_max = 20;
+    char* const first = extend(digits_max);
+    used_ = static_cast<std::size_t>(std::to_chars(first, first + digits_max, n).ptr - room_.data());
+    return *this;
+  }
+  /// The text, with all that was appended.
+  [[gnu::noinline]] std::string& flush() {
+    to_.append(room_.data(), used_);
+    used_ = 0;
+    return to_;
+  }
+
+ private:
+  std::string& to_;
+  std::size_t used_ = 0;
+  std::array<char, 512> room_;
+};
+
+}  // namespace crema

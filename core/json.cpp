@@ -1,0 +1,233 @@
+// Records to JSON text, and times to and from text. Kept free of nlohmann: this is the path of every answer.
+// Pure functions: any thread.
+#include "core/json.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include "base/text/text.hpp"
+
+namespace crema {
+
+namespace {
+
+namespace ch = std::chrono;
+
+struct broken_down {
+  unsigned year, month, day, hour, minute, second, ms;
+};
+
+broken_down break_down(timestamp t) {
+  const ch::sys_time<ch::milliseconds> at{ch::milliseconds(std::clamp(t.ms, first_timestamp_ms, last_timestamp_ms))};
+  const auto midnight = ch::floor<ch::days>(at);
+  const ch::year_month_day date(midnight);
+  const auto in_day = static_cast<unsigned>((at - midnight).count());
+  return {static_cast<unsigned>(static_cast<int>(date.year())),
+          static_cast<unsigned>(date.month()),
+          static_cast<unsigned>(date.day()),
+          in_day / 3600000,
+          in_day / 60000 % 60,
+          in_day / 1000 % 60,
+          in_day % 1000};
+}
+
+// Appends `v` with leading zeros.
+[[gnu::always_inline]] inline text_appender& put_digits(text_appender& out, unsigned v, unsigned width) {
+  for (char* const first = out.extend(width); width > 0; v /= 10) first[--width] = static_cast<char>('0' + v % 10);
+  return out;
+}
+
+void put_iso(text_appender& out, timestamp t, time_form form) {
+  const auto b = break_down(t);
+  put_digits(out, b.year, 4).push_back('-');
+  put_digits(out, b.month, 2).push_back('-');
+  put_digits(out, b.day, 2).push_back('T');
+  put_digits(out, b.hour, 2).push_back(':');
+  put_digits(out, b.minute, 2).push_back(':');
+  put_digits(out, b.second, 2).push_back('.');
+  put_digits(out, b.ms, 3).append(form == time_form::rfc3339 ? "Z" : "+0000");
+}
+
+void put_date(text_appender& out, std::int64_t yyyymmdd) {
+  if (yyyymmdd <= 0 || yyyymmdd > 99991231) {
+    out.append("null");
+    return;
+  }
+  const auto v = static_cast<unsigned>(yyyymmdd);
+  out.push_back('"');
+  put_digits(out, v / 10000, 4).push_back('-');
+  put_digits(out, v / 100 % 100, 2).push_back('-');
+  put_digits(out, v % 100, 2).push_back('"');
+}
+
+[[gnu::noinline]] void put_escaped(std::string& out, char c) {
+  switch (c) {
+    case '"': out.append("\\\""); return;
+    case '\\': out.append("\\\\"); return;
+    case '\b': out.append("\\b"); return;
+    case '\f': out.append("\\f"); return;
+    case '\n': out.append("\\n"); return;
+    case '\r': out.append("\\r"); return;
+    case '\t': out.append("\\t"); return;
+    default: out.append("\\u00"); append_hex(out, {&c, 1});
+  }
+}
+
+constexpr auto needs_escape = [] {
+  std::array<bool, 256> table{};
+  for (std::size_t c = 0; c < table.size(); ++c) table[c] = c < 0x20 || c == '"' || c == '\\';
+  return table;
+}();
+
+void put_text(text_appender& out, std::string_view text) {
+  out.push_back('"');
+  for (;;) {
+    const auto special = std::find_if(text.begin(), text.end(), [](unsigned char c) { return needs_escape[c]; });
+    out.append({text.begin(), special});
+    if (special == text.end()) break;
+    put_escaped(out.flush(), *special);
+    text = {special + 1, text.end()};
+  }
+  out.push_back('"');
+}
+
+void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_form times) {
+  if (const auto* i = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::integer) return (void)out.append_number(*i);
+    if (f.kind == field_kind::date) return put_date(out, *i);
+    if (f.kind == field_kind::time) {
+      out.push_back('"');
+      put_iso(out, timestamp{*i}, times);
+      out.push_back('"');
+      return;
+    }
+    const auto at = static_cast<std::size_t>(*i);
+    if (at < f.literals.size()) return put_text(out, f.literals[at]);
+    out.append("null");
+  } else if (const auto* t = std::get_if<std::string_view>(&s)) {
+    put_text(out, *t);
+  } else if (const auto* b = std::get_if<bool>(&s)) {
+    out.append(*b ? "true" : "false");
+  } else if (const auto* d = std::get_if<decimal>(&s)) {
+    append_text(out.flush(), *d);
+  } else {
+    out.append("null");
+  }
+}
+
+// The text that `put` appends.
+template <class Put>
+std::string text_by(Put put) {
+  std::string text;
+  text_appender out(text);
+  put(out);
+  out.flush();
+  return text;
+}
+
+// Takes a fixed number of digits off the front.
+bool take_digits(std::string_view& text, std::size_t count, int& out) {
+  if (text.size() < count) return false;
+  out = 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (text[i] < '0' || text[i] > '9') return false;
+    out = out * 10 + (text[i] - '0');
+  }
+  text.remove_prefix(count);
+  return true;
+}
+
+// ".716", ".7", ".716123456": milliseconds are kept, the rest is dropped. No fraction is none.
+bool take_fraction(std::string_view& text, int& ms) {
+  ms = 0;
+  if (!take(text, '.')) return true;
+  int digits = 0;
+  for (; !text.empty() && text.front() >= '0' && text.front() <= '9' && digits < 9; text.remove_prefix(1), ++digits)
+    if (digits < 3) ms = ms * 10 + (text.front() - '0');
+  for (int missing = digits; missing < 3; ++missing) ms *= 10;
+  return digits > 0;
+}
+
+// "Z", "+0000", "+00:00". A text without a zone is not a point in time.
+bool take_zone(std::string_view& text, int& minutes_east) {
+  minutes_east = 0;
+  if (take(text, 'Z')) return true;
+  const bool west = take(text, '-');
+  int hours = 0, minutes = 0;
+  if (!(west || take(text, '+')) || !take_digits(text, 2, hours)) return false;
+  take(text, ':');
+  if (!take_digits(text, 2, minutes) || hours > 23 || minutes > 59) return false;
+  minutes_east = (west ? -1 : 1) * (hours * 60 + minutes);
+  return true;
+}
+
+}  // namespace
+
+std::string to_text(const field_spec& f, const void* object, time_form times) {
+  const auto s = f.get(object);
+  if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
+  const auto json = text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
+  if (json == "null") return {};
+  return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
+}
+
+std::string to_iso_text(timestamp t, time_form form) {
+  return text_by([&](text_appender& out) { put_iso(out, t, form); });
+}
+
+std::string to_compact_text(timestamp t) {
+  return text_by([b = break_down(t)](text_appender& out) {
+    put_digits(out, b.year, 4);
+    for (const auto part : {b.month, b.day, b.hour, b.minute, b.second}) put_digits(out, part, 2);
+  });
+}
+
+std::string to_month_text(timestamp t) {
+  return text_by([b = break_down(t)](text_appender& out) { put_digits(out, b.year * 100 + b.month, 6); });
+}
+
+calendar_date day_of(timestamp t) {
+  const auto b = break_down(t);
+  return {static_cast<std::int32_t>(b.year * 10000 + b.month * 100 + b.day)};
+}
+
+bool parse_iso_text(std::string_view text, timestamp& out) {
+  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, ms = 0, east = 0;
+  const bool read = take_digits(text, 4, year) && take(text, '-') && take_digits(text, 2, month) && take(text, '-') &&
+                    take_digits(text, 2, day) && take(text, 'T') && take_digits(text, 2, hour) && take(text, ':') &&
+                    take_digits(text, 2, minute) && take(text, ':') && take_digits(text, 2, second) && take_fraction(text, ms) &&
+                    take_zone(text, east) && text.empty();
+  if (!read || hour > 23 || minute > 59 || second > 59) return false;
+  const ch::year_month_day date{ch::year(year), ch::month(static_cast<unsigned>(month)), ch::day(static_cast<unsigned>(day))};
+  if (!date.ok()) return false;
+  const auto at = ch::sys_days(date) + ch::hours(hour) + ch::minutes(minute - east) + ch::seconds(second) + ch::milliseconds(ms);
+  const auto since_epoch = static_cast<std::int64_t>(at.time_since_epoch().count());
+  if (since_epoch < first_timestamp_ms || since_epoch > last_timestamp_ms) return false;
+  out.ms = since_epoch;
+  return true;
+}
+
+void append_json_text(std::string& out, std::string_view text) {
+  text_appender pieces(out);
+  put_text(pieces, text);
+  pieces.flush();
+}
+
+[[gnu::flatten]] void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first) {
+  for (const auto& f : type.fields) {
+    if (f.hidden) continue;
+    is_first ? out.append("\"") : out.append(",\"");
+    is_first = false;
+    out.append(f.name).append("\":");  // a declaration's names need no escapes
+    put_scalar(out, f, f.get(object), times);
+  }
+}
+
+void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times) {
+  text_appender pieces(out);
+  append_json_fields(pieces, type, object, times, true);
+  pieces.flush();
+}
+
+}  // namespace crema

@@ -1,0 +1,422 @@
+// Texts to JSON documents, both to records, and the JSON Schema of a record. What comes in here comes from a caller and is not trusted:
+// every mistake is a rejection whose sentence names the field and the fix, none throws.
+// Pure functions: any thread. Limits: names longer than nearest_length_max get no suggestion.
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <limits>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <crema/text.hpp>
+#include "base/text/text.hpp"
+#include "core/json.hpp"
+
+namespace crema {
+
+namespace {
+
+using json = nlohmann::json;
+
+constexpr auto lowest = std::numeric_limits<std::int64_t>::min();
+constexpr auto highest = std::numeric_limits<std::int64_t>::max();
+
+rejection malformed(std::string why, std::string field = {}) { return {rejection_kind::malformed, std::move(why), std::move(field)}; }
+
+// Each callback returns false, with `fault_` set, to stop the parser.
+class document : public nlohmann::json_sax<json> {
+ public:
+  explicit document(std::size_t depth_max) : depth_max_(depth_max) {}
+
+  bool null() override { return add(nullptr); }
+  bool boolean(bool v) override { return add(v); }
+  bool number_integer(number_integer_t v) override { return add(v); }
+  bool number_unsigned(number_unsigned_t v) override { return add(v); }
+  bool number_float(number_float_t, const string_t& text) override { return add(json::binary({text.begin(), text.end()})); }
+  bool string(string_t& v) override { return add(std::move(v)); }
+  bool binary(binary_t&) override { return false; }  // JSON has none
+
+  bool start_object(std::size_t) override { return open(json::object()); }
+  bool start_array(std::size_t) override { return open(json::array()); }
+  bool key(string_t& k) override {
+    const auto [at, fresh] = open_.back()->get_ref<json::object_t&>().emplace(k, nullptr);
+    if (!fresh) return stop(malformed("The body names " + in_quotes(k) + " twice; send it once.", k));
+    member_ = &at->second;
+    return true;
+  }
+  bool end_object() override { return close(); }
+  bool end_array() override { return close(); }
+  bool parse_error(std::size_t at, const std::string&, const nlohmann::detail::exception& e) override {
+    if (dynamic_cast<const json::out_of_range*>(&e) != nullptr) return stop(malformed("The body holds a number that is out of range."));
+    return stop(malformed("The body is not JSON in UTF-8: error at byte " + std::to_string(at) + "."));
+  }
+
+  json& root() { return root_; }
+  rejection& fault() { return *fault_; }
+
+ private:
+  // Returns where it stays: an array grows only while none of its items is open.
+  json& place(json v) {
+    if (open_.empty()) return root_ = std::move(v);
+    if (open_.back()->is_array()) return open_.back()->emplace_back(std::move(v));
+    return *member_ = std::move(v);
+  }
+  bool add(json v) {
+    place(std::move(v));
+    return true;
+  }
+  bool open(json empty) {
+    if (open_.size() >= depth_max_) return stop(malformed("The body is nested more than " + std::to_string(depth_max_) + " deep."));
+    open_.push_back(&place(std::move(empty)));
+    return true;
+  }
+  bool close() {
+    open_.pop_back();
+    return true;
+  }
+  bool stop(rejection why) {
+    fault_ = std::move(why);
+    return false;
+  }
+
+  std::size_t depth_max_;
+  json root_;
+  std::vector<json*> open_;
+  json* member_ = nullptr;  // of the innermost object, whose key came last
+  std::optional<rejection> fault_;
+};
+
+std::string listed(const std::vector<std::string_view>& names) {
+  std::string text;
+  for (const auto n : names) text += (text.empty() ? "" : ", ") + in_quotes(n);
+  return text;
+}
+
+// How a good value looks.
+std::string wanted(const field_spec& f) {
+  switch (f.kind) {
+    case field_kind::integer: return "an integer, such as 2";
+    case field_kind::decimal: return "a number, such as 1000.0";
+    case field_kind::boolean: return "true or false";
+    case field_kind::text: return "a text";
+    case field_kind::time: return "a time, such as \"2021-02-25T04:28:24.716+0000\"";
+    case field_kind::date: return "a date, such as \"2021-05-05\"";
+    case field_kind::literal: return "one of " + listed(f.literals);
+  }
+  return "a value";
+}
+
+std::string must(const field_spec& f, const std::string& rule) { return "Field " + in_quotes(f.name) + " must " + rule; }
+rejection misread(const field_spec& f) { return malformed(must(f, "be " + wanted(f) + "."), std::string(f.name)); }
+rejection unacceptable(const field_spec& f, const std::string& rule) {
+  return rejection::invalid(std::string(f.name), must(f, rule + "."));
+}
+
+std::string limit_text(const field_spec& f, std::int64_t limit) {
+  if (f.kind == field_kind::time) return to_iso_text(timestamp{limit});
+  if (f.kind == field_kind::date && limit > 0 && limit <= 99991231) {
+    auto text = std::to_string(limit + 100000000).substr(1);
+    return text.insert(6, "-").insert(4, "-");
+  }
+  return std::to_string(limit);
+}
+
+rejection out_of_range(const field_spec& f) {
+  const auto at_least = limit_text(f, f.min), at_most = limit_text(f, f.max);
+  if (f.min != lowest && f.max == highest) return unacceptable(f, "be at least " + at_least);
+  if (f.min == lowest && f.max != highest) return unacceptable(f, "be at most " + at_most);
+  return unacceptable(f, "be between " + at_least + " and " + at_most);
+}
+
+rejection wrong_length(const field_spec& f, std::size_t length) {
+  const auto is = "; it has " + std::to_string(length);
+  if (f.min_length == 0) return unacceptable(f, "have at most " + std::to_string(f.max_length) + " characters" + is);
+  return unacceptable(f, "have between " + std::to_string(f.min_length) + " and " + std::to_string(f.max_length) + " characters" + is);
+}
+
+rejection unknown_literal(const field_spec& f, std::string_view text) {
+  const auto near = nearest(text, f.literals);
+  if (near.empty()) return unacceptable(f, "be " + wanted(f));
+  return rejection::invalid(std::string(f.name), must(f, "be " + wanted(f) + "; did you mean " + in_quotes(near) + "?"));
+}
+
+rejection unknown_field(const record_type& type, std::string_view name) {
+  std::vector<std::string_view> known, shown;
+  for (const auto& f : type.fields) {
+    if (f.hidden) continue;
+    known.push_back(f.name);
+    known.insert(known.end(), f.aliases.begin(), f.aliases.end());
+    shown.push_back(f.name);
+  }
+  std::string detail = "There is no field " + in_quotes(name);
+  if (const auto near = nearest(name, known); !near.empty())
+    detail += "; did you mean " + in_quotes(near) + "?";
+  else if (shown.empty())
+    detail += "; leave it out.";
+  else
+    detail += "; the fields are " + listed(shown) + ".";
+  return rejection::invalid(name.size() > nearest_length_max ? std::string{} : std::string(name), std::move(detail));
+}
+
+bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n'; }
+
+// A whole number as it is mostly written, without a look at its parts.
+bool parse_plain(std::string_view text, std::int64_t& out) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+  return error == std::errc{} && end == text.data() + text.size();
+}
+
+result<scalar> read_integer(const field_spec& f, std::string_view text) {
+  std::int64_t v = 0;
+  if (parse_plain(text, v)) return scalar(v);
+  const auto found = parse_whole(text, v);
+  if (found == numeral::ok) return scalar(v);
+  return found == numeral::out_of_range ? out_of_range(f) : misread(f);
+}
+
+result<scalar> read_decimal(const field_spec& f, std::string_view text) {
+  decimal d;
+  switch (parse_decimal(text, d)) {
+    case numeral::ok: return scalar(d);
+    case numeral::out_of_range: return out_of_range(f);
+    case numeral::too_fine: return unacceptable(f, "have at most six places behind the point");
+    case numeral::malformed: break;
+  }
+  return misread(f);
+}
+
+result<scalar> read_time(const field_spec& f, std::string_view text) {
+  timestamp at;
+  if (parse_iso_text(text, at)) return scalar(at.ms);
+  std::int64_t ms = 0;
+  if (!parse_plain(text, ms) || ms < first_timestamp_ms || ms > last_timestamp_ms) return misread(f);
+  return scalar(ms);
+}
+
+// 20210505 or 2021-05-05, and a day that the calendar has.
+result<scalar> read_date(const field_spec& f, std::string_view text) {
+  std::string digits(text.substr(0, 11));
+  if (digits.size() == 10 && digits[4] == '-' && digits[7] == '-') digits.erase(7, 1).erase(4, 1);
+  if (digits.size() != 8 || !std::all_of(digits.begin(), digits.end(), [](char c) { return c >= '0' && c <= '9'; })) return misread(f);
+  const auto v = std::stoi(digits);
+  const std::chrono::year_month_day day{std::chrono::year(v / 10000), std::chrono::month(static_cast<unsigned>(v / 100 % 100)),
+                                        std::chrono::day(static_cast<unsigned>(v % 100))};
+  if (!day.ok() || v < 10000) return unacceptable(f, "be a day that the calendar has, such as \"2021-05-05\"");
+  return scalar(std::int64_t{v});
+}
+
+result<scalar> read_literal(const field_spec& f, std::string_view text) {
+  const auto at = std::find(f.literals.begin(), f.literals.end(), text);
+  if (at == f.literals.end()) return unknown_literal(f, text);
+  return scalar(static_cast<std::int64_t>(at - f.literals.begin()));
+}
+
+result<scalar> read_text(const field_spec& f, std::string_view text) {
+  if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
+  if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
+  if (std::ranges::any_of(text, is_control)) return unacceptable(f, "not contain control characters other than tab and newline");
+  return scalar(text);
+}
+
+result<scalar> read_boolean(const field_spec& f, std::string_view text) {
+  if (text != "true" && text != "false") return misread(f);
+  return scalar(text == "true");
+}
+
+// A JSON value in the form that the field wants. `scratch` holds the text of a number where the result views it.
+result<scalar> form_of(const field_spec& f, const json& j, std::string& scratch) {
+  if (j.is_string()) return from_text(f, j.get_ref<const std::string&>());
+  if (j.is_boolean() && f.kind == field_kind::boolean) return scalar(j.get<bool>());
+  if (j.is_number_integer()) {  // also the unsigned ones
+    if (f.kind == field_kind::boolean || f.kind == field_kind::literal) return misread(f);
+    scratch = j.is_number_unsigned() ? std::to_string(j.get<std::uint64_t>()) : std::to_string(j.get<std::int64_t>());
+    return from_text(f, scratch);
+  }
+  if (!j.is_binary() && !j.is_number_float()) return misread(f);
+  scratch = j.is_binary() ? std::string(number_text(j)) : dump_json(j);  // a float: of a document that a program made
+  if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, scratch);
+  std::int64_t whole = 0;
+  if (f.kind != field_kind::text || parse_whole(scratch, whole) != numeral::ok) return misread(f);
+  scratch = std::to_string(whole);  // 480.0 is an integer, so it is a text as 480 is
+  return from_text(f, scratch);
+}
+
+std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
+  if (const auto* t = std::get_if<std::string_view>(&s)) {
+    if (const auto length = character_count(*t); length < f.min_length || length > f.max_length) return wrong_length(f, length);
+  } else if (const auto* d = std::get_if<decimal>(&s)) {
+    if (*d < decimal{f.min} || *d > decimal{f.max}) return out_of_range(f);
+  } else if (const auto* i = std::get_if<std::int64_t>(&s); i != nullptr && f.kind != field_kind::literal) {
+    if (*i < f.min || *i > f.max) return out_of_range(f);
+  }
+  return std::nullopt;
+}
+
+// Puts what was sent into the field of `object`, or says why not.
+std::optional<rejection> set_field(const field_spec& f, void* object, const json& sent) {
+  std::string scratch;
+  auto form = form_of(f, sent, scratch);
+  if (!form) return form.why();
+  std::optional<std::string> kept;
+  if (f.keep != nullptr) {
+    kept = f.keep(std::get<std::string_view>(*form));
+    if (!kept) return unacceptable(f, std::string(f.keep_rule));
+    *form = scalar(std::string_view(*kept));
+  }
+  if (auto why = beyond_limits(f, *form)) return why;
+  f.set(object, *form);
+  return std::nullopt;
+}
+
+char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
+// What is sent back as it was read, field by field.
+class sent_back {
+ public:
+  explicit sent_back(const record_type* shown) : shown_(shown) {}
+
+  /// The field that the sender reads under this name. nullptr: none.
+  const field_spec* shown(std::string_view name) const {
+    const auto* f = shown_ == nullptr ? nullptr : shown_->find(name);
+    return f == nullptr || f->hidden ? nullptr : f;
+  }
+  std::optional<rejection> add(const field_spec& f, const json& sent) {
+    if (row_ == nullptr) row_ = shown_->make();
+    if (sent.is_null())
+      f.set(row_.get(), scalar{});
+    else if (auto why = set_field(f, row_.get(), sent))
+      return why;
+    fields_.push_back(static_cast<std::size_t>(&f - shown_->fields.data()));
+    return std::nullopt;
+  }
+  as_read take() && {
+    if (row_ == nullptr) return {};
+    return {value(*shown_, std::move(row_)), std::move(fields_)};
+  }
+
+ private:
+  const record_type* shown_;
+  std::shared_ptr<void> row_;
+  std::vector<std::size_t> fields_;
+};
+
+result<value> read_fields(const record_type& type, sent_back& back, const json& object, const std::vector<std::string_view>& ignored) {
+  if (!object.is_object()) return malformed("The body must be a JSON object.");
+  auto made = type.make();
+  std::vector<bool> sent(type.fields.size());
+  for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
+    if (std::find(ignored.begin(), ignored.end(), name) != ignored.end()) continue;
+    const auto* f = type.find(name);
+    if (f == nullptr || f->hidden) {
+      const auto* read_only = back.shown(name);
+      if (read_only == nullptr) return unknown_field(type, name);
+      if (j.is_null()) continue;
+      if (auto why = back.add(*read_only, j)) return std::move(*why);
+    } else if (!j.is_null()) {
+      const auto at = static_cast<std::size_t>(f - type.fields.data());
+      if (sent[at]) return unacceptable(*f, "be sent once, under one of its names");
+      if (auto why = set_field(*f, made.get(), j)) return std::move(*why);
+      sent[at] = true;
+    } else if (f->omittable) {
+      const auto* read = back.shown(name);
+      if (read == nullptr || !read->nullable) return unacceptable(*f, "not be null here; leave it out to keep what there is");
+      (void)back.add(*read, j);
+    } else if (f->nullable) {  // for any other field, null is the same as not sent
+      f->set(made.get(), scalar{});
+    }
+  }
+  for (std::size_t i = 0; i < sent.size(); ++i) {
+    const auto& f = type.fields[i];
+    if (f.required && !sent[i])
+      return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + wanted(f) + ".");
+  }
+  return value(type, std::move(made));
+}
+
+}  // namespace
+
+result<json> parse_json(std::string_view text, std::size_t depth_max) {
+  document made(depth_max);
+  if (!json::sax_parse(text.begin(), text.end(), &made)) return std::move(made.fault());
+  return std::move(made.root());
+}
+
+std::string_view number_text(const json& j) {
+  if (!j.is_binary()) return {};
+  const auto& bytes = j.get_binary();
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+json json_or_discarded(std::string_view text) { return json::parse(text.begin(), text.end(), nullptr, false); }
+json json_or_throw(std::string_view text) { return json::parse(text.begin(), text.end()); }
+
+std::string dump_json(const json& document, int indent) { return document.dump(indent, ' ', false, json::error_handler_t::replace); }
+std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
+
+result<scalar> from_text(const field_spec& f, std::string_view text) {
+  switch (f.kind) {
+    case field_kind::integer: return read_integer(f, text);
+    case field_kind::decimal: return read_decimal(f, text);
+    case field_kind::boolean: return read_boolean(f, text);
+    case field_kind::text: return read_text(f, text);
+    case field_kind::time: return read_time(f, text);
+    case field_kind::date: return read_date(f, text);
+    case field_kind::literal: return read_literal(f, text);
+  }
+  return misread(f);
+}
+
+result<value> read_record(const record_type& type, const json& object, const std::vector<std::string_view>& ignored) {
+  sent_back none(nullptr);
+  return read_fields(type, none, object, ignored);
+}
+
+result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const json& object,
+                                              const std::vector<std::string_view>& ignored) {
+  sent_back back(&shown);
+  auto made = read_fields(type, back, object, ignored);
+  if (!made) return made.why();
+  return std::pair(std::move(*made), std::move(back).take());
+}
+
+json json_schema(const field_spec& f) {
+  json schema;
+  switch (f.kind) {
+    case field_kind::integer: schema = {{"type", "integer"}, {"format", "int64"}}; break;
+    case field_kind::decimal: schema = {{"type", "number"}, {"format", "double"}}; break;
+    case field_kind::boolean: schema = {{"type", "boolean"}}; break;
+    case field_kind::text: schema = {{"type", "string"}, {"maxLength", f.max_length}}; break;
+    // Not "format": "date-time", which wants a colon in the offset.
+    case field_kind::time: schema = {{"type", "string"}, {"examples", json::array({"2021-02-25T04:28:24.716+0000"})}}; break;
+    case field_kind::date: schema = {{"type", "string"}, {"format", "date"}}; break;
+    case field_kind::literal: schema = {{"type", "string"}, {"enum", f.literals}}; break;
+  }
+  const bool is_number = f.kind == field_kind::integer || f.kind == field_kind::decimal;
+  if (is_number && f.min != lowest) schema["minimum"] = f.min;
+  if (is_number && f.max != highest) schema["maximum"] = f.max;
+  if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
+  if (f.nullable && !f.omittable) {  // of a partial update null is refused, though an absent member stands for "not sent"
+    schema["type"] = json::array({schema["type"], "null"});
+    if (f.kind == field_kind::literal) schema["enum"].push_back(nullptr);
+  }
+  if (!f.meaning.empty()) schema["description"] = f.meaning;
+  return schema;
+}
+
+json json_schema(const record_type& type) {
+  json schema{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", type.name}, {"type", "object"}};
+  auto& properties = schema["properties"] = json::object();
+  for (const auto& f : type.fields) {
+    if (f.hidden) continue;
+    properties[std::string(f.name)] = json_schema(f);
+    if (f.required) schema["required"].push_back(f.name);
+  }
+  return schema;
+}
+
+}  // namespace crema

@@ -1,0 +1,82 @@
+#include "core/permissions.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+#include "core/json.hpp"
+
+namespace crema {
+
+namespace {
+
+template <class System, class Visit>
+void for_each_resource(System& system, Visit visit) {
+  for (auto& c : system.contexts)
+    if (c.resource) visit(*c.resource);
+  for (auto& v : system.views) visit(v.resource);
+}
+
+std::vector<grant_declaration> read_grants(const nlohmann::json& from, const resource_declaration& r) {
+  const auto wrong = [&](const std::string& why) { return std::invalid_argument("'" + r.collection + "': " + why); };
+  if (!from.is_array()) throw wrong("a list of grants is expected");
+  std::vector<grant_declaration> grants;
+  for (const auto& g : from) {
+    if (!g.is_object() || !g.contains("role") || !g["role"].is_string()) throw wrong("a grant has no role");
+    for (const auto& [name, ignored] : g.items())
+      if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
+    grant_declaration grant{g["role"], {}, {}};
+    if (!g.contains("may") || !g["may"].is_array()) throw wrong("what '" + grant.role + "' may is no list");
+    for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
+    if (const auto own = g.find("own"); own != g.end()) {
+      const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
+      if (field == nullptr) throw wrong("there is no field " + dump_json(*own));
+      grant.own = static_cast<std::size_t>(field - r.row->fields.data());
+    }
+    grants.push_back(std::move(grant));
+  }
+  return grants;
+}
+
+}  // namespace
+
+std::string mistake_in_grants(const resource_declaration& r) {
+  const auto is_done_here = [&](std::string_view what) {
+    return what == "read" || std::ranges::any_of(r.verbs, [&](const auto& v) { return name_of(v) == what; });
+  };
+  for (const auto& g : r.grants) {
+    if (g.own && *g.own >= r.row->fields.size()) return "a grant of '" + r.collection + "' names a member that is not in the field list";
+    for (const auto& what : g.may)
+      if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', which nobody can";
+  }
+  return {};
+}
+
+nlohmann::json permissions_of(const system_declaration& system) {
+  using nlohmann::json;
+  json all = json::object();
+  for_each_resource(system, [&](const resource_declaration& r) {
+    auto& grants = all[r.collection] = json::array();
+    for (const auto& g : r.grants) {
+      json grant{{"role", g.role}, {"may", g.may}};
+      if (g.own) grant["own"] = r.row->fields[*g.own].name;
+      grants.push_back(std::move(grant));
+    }
+  });
+  return all;
+}
+
+void set_permissions(system_declaration& system, const std::string& text) {
+  auto wanted = json_or_discarded(text);
+  if (!wanted.is_object()) throw std::invalid_argument("it is no JSON object of collections");
+  for_each_resource(system, [&](resource_declaration& r) {
+    const auto found = wanted.find(r.collection);
+    if (found == wanted.end()) return;
+    r.grants = read_grants(*found, r);
+    if (const auto wrong = mistake_in_grants(r); !wrong.empty()) throw std::invalid_argument(wrong);
+    wanted.erase(found);
+  });
+  if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);
+}
+
+}  // namespace crema

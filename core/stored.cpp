@@ -1,0 +1,60 @@
+#include "core/stored.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+
+#include <crema/declaration.hpp>
+#include <crema/saturating_add.hpp>
+#include "core/codec.hpp"
+
+namespace crema {
+
+bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order) {
+  const auto is_older = [](const stored_row& x, const stored_row& y) { return std::pair(x.created, x.id) < std::pair(y.created, y.id); };
+  for (const auto& by : order) {
+    if (by.by_creation) return by.descending ? is_older(b, a) : is_older(a, b);
+    const auto key = [&](const stored_row& r) {
+      const auto s = by.field ? r.row.type().fields[*by.field].get(r.row.data()) : scalar(static_cast<std::int64_t>(r.id));
+      return std::pair(!std::holds_alternative<std::monostate>(s), ordered_key(s));  // null is less than any value
+    };
+    const auto x = key(a), y = key(b);
+    if (x != y) return by.descending ? y < x : x < y;
+  }
+  return is_older(a, b);
+}
+
+void cut_page(std::vector<stored_row>& rows, const page_request& request) {
+  std::erase_if(rows, [&](const stored_row& r) { return r.id <= request.after; });
+  std::sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) { return comes_before(a, b, request.sort); });
+  rows.erase(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(request.offset, rows.size())));
+  if (rows.size() > request.limit) rows.resize(request.limit);
+}
+
+std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
+  if (rows.empty()) return {};
+  const auto& type = rows.front().row.type();
+  auto kept = sum.fields;
+  kept.insert(kept.end(), sum.group_by.begin(), sum.group_by.end());
+
+  std::map<std::vector<scalar>, std::shared_ptr<void>> groups;
+  for (const auto& r : rows) {
+    std::vector<scalar> key;
+    for (const auto at : sum.group_by) key.push_back(type.fields[at].get(r.row.data()));
+    auto& total = groups[std::move(key)];
+    if (!total) total = type.make();
+    for (std::size_t at = 0; at < type.fields.size(); ++at) {
+      const auto& f = type.fields[at];
+      if (std::find(kept.begin(), kept.end(), at) != kept.end())
+        f.set(total.get(), f.get(r.row.data()));
+      else if (!f.nullable)
+        f.set(total.get(), saturating_add(std::get<std::int64_t>(f.get(total.get())), std::get<std::int64_t>(f.get(r.row.data()))));
+    }
+  }
+  std::vector<stored_row> all;
+  all.reserve(groups.size());
+  for (auto& [key, total] : groups) all.push_back({all.size() + 1, 0, value(type, std::move(total))});
+  return all;
+}
+
+}  // namespace crema

@@ -1,0 +1,103 @@
+// What is stored, as it is asked for and shown: rows, pages and sums of them, events. Storage answers with these, and the front door hands
+// them on.
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <crema/record.hpp>
+#include "base/telemetry/trace_context.hpp"
+
+namespace crema {
+
+/// One row as it is on disk.
+struct stored_row {
+  std::uint64_t id = 0;
+  std::uint64_t version = 0;
+  value row;
+  timestamp created{};  ///< when it was made. 0 where there is one shard: there, numbers are in the order of time
+};
+
+/// A caller's promise that two requests with this key are one. Both are hashes: no caller's text is kept.
+struct idempotency_key {
+  std::array<std::uint8_t, 16> key{};
+  std::uint64_t fingerprint = 0;  ///< of method, path and body: another one under the same key is refused
+};
+
+struct sort_key {
+  std::optional<std::size_t> field;  ///< position in the field list; absent: the row's number, or its age
+  bool descending = false;
+  bool by_creation = false;  ///< by `created`, then by number
+  friend bool operator==(const sort_key&, const sort_key&) = default;
+};
+
+struct page_request {
+  std::uint64_t offset = 0;
+  std::uint32_t limit = 20;
+  std::vector<sort_key> sort;  ///< the first counts most; of rows that are equal by all, the oldest is first
+  std::uint64_t after = 0;     ///< only rows with greater numbers; sorted by number, that is how all are read, page after page
+  std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();  ///< of `find`: matches counted at the most
+};
+
+struct page {
+  std::vector<stored_row> rows;
+  std::uint64_t total = 0;
+  bool complete = true;  ///< false: there are more matches than scan_limit, and this is no answer
+};
+
+/// In the order of a page: by its keys, and then the oldest first.
+bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order);
+/// Sorts the rows as the request wants them, and keeps those of its page.
+void cut_page(std::vector<stored_row>& rows, const page_request& request);
+
+/// A collection: of a context's aggregates or of a view.
+struct collection_ref {
+  bool view = false;
+  std::uint16_t index = 0;  ///< of the context or the view
+  friend auto operator<=>(const collection_ref&, const collection_ref&) = default;
+};
+
+/// One event of the stream.
+struct stored_event {
+  std::uint64_t offset = 0;  ///< 1, 2, 3 … with gaps; strictly growing
+  std::uint16_t context = 0;
+  std::uint64_t id = 0;  ///< number of the aggregate
+  timestamp at;
+  trace_context trace;
+  value event;
+};
+
+/// How far the reading of one aggregate's history has come: opaque, and of one reader.
+class history_trail;
+
+struct event_query {
+  std::uint64_t from = 0;            ///< first offset wanted
+  std::uint32_t limit = 100;         ///< events at the most
+  std::uint32_t scan_limit = 10000;  ///< events looked at, at the most
+  std::string type;                  ///< "" any
+  std::optional<std::uint16_t> context;
+  std::optional<std::uint64_t> id;
+  std::shared_ptr<history_trail> trail;  ///< of the page before, so that this one costs what it holds
+};
+
+struct event_page {
+  std::vector<stored_event> events;
+  std::uint64_t next = 0;                ///< where to read on
+  bool at_end = false;                   ///< nothing durable is left beyond `next`
+  bool waits = false;                    ///< more is durable, and may be told once other shards have come as far: somebody is woken then
+  std::shared_ptr<history_trail> trail;  ///< for the query of the next page; there may be none
+};
+
+struct finder_declaration;
+
+/// What `.sum(…)` declares: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped
+/// by, and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards.
+std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
+
+}  // namespace crema

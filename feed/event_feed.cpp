@@ -1,0 +1,221 @@
+#include "feed/event_feed.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+
+#include "base/telemetry/log.hpp"
+
+namespace crema::feed {
+
+namespace {
+
+constexpr std::int64_t tick_every_ms = 100, measure_every_ms = 1000, log_every_ms = 10'000;
+constexpr std::int64_t counting_wait_ms = 5000;  // shorter than clients wait for an answer
+
+std::vector<topic_list::of_system> declarations_of(const std::vector<system_source>& systems) {
+  std::vector<topic_list::of_system> all;
+  all.reserve(systems.size());
+  for (const auto& s : systems) all.push_back({&s.door->system(), static_cast<std::uint32_t>(s.shards.size())});
+  return all;
+}
+
+std::vector<feed_source*> first_shards_of(const std::vector<system_source>& systems) {
+  std::vector<feed_source*> all;
+  all.reserve(systems.size());
+  for (const auto& s : systems) all.push_back(s.shards.front());
+  return all;
+}
+
+front_door& door_of(const system_source& s, std::size_t shard) { return s.door->shards().empty() ? *s.door : *s.door->shards()[shard]; }
+
+}  // namespace
+
+std::vector<std::uint32_t> system_source::led_shards() const {
+  std::vector<std::uint32_t> led;
+  for (std::uint32_t i = 0; i < shards.size(); ++i)
+    if (shards[i]->term() != 0) led.push_back(i);
+  return led;
+}
+
+event_feed::event_feed(feed_settings settings, std::vector<system_source> systems, telemetry::metrics& metrics,
+                       std::function<std::int64_t()> steady_ms)
+    : settings_(std::move(settings)),
+      systems_(std::move(systems)),
+      steady_ms_(std::move(steady_ms)),
+      topics_(declarations_of(systems_), settings_.aliases),
+      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka's clients, and to groups by HTTP")),
+      lag_(metrics.make_gauge("crema_feed_lag_events", "Events that the consumer group which is furthest behind has not committed")),
+      groups_(settings_, first_shards_of(systems_)) {
+  for (const auto& s : systems_) {
+    auto& of_system = indexes_.emplace_back();
+    const auto shards = static_cast<std::uint32_t>(s.shards.size());
+    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.door->system().contexts.size(), i, shards);
+  }
+}
+
+void event_feed::mailbox::add(task work) {
+  if (const std::lock_guard lock(mutex); !stops) tasks.push_back(std::move(work));
+  changed.notify_one();
+}
+
+void event_feed::mailbox::tell_of_events() {
+  if (const std::lock_guard lock(mutex); std::exchange(has_events, true)) return;
+  changed.notify_one();
+}
+
+void event_feed::post(task work) {
+  std::call_once(started_, [this] { thread_ = std::thread([this] { run(); }); });
+  mailbox_->add(std::move(work));
+}
+
+std::function<void(event_feed::task)> event_feed::poster() const { return std::bind_front(&mailbox::add, mailbox_); }
+
+std::string event_feed::kafka_address() const {
+  const std::lock_guard lock(mailbox_->mutex);
+  return mailbox_->kafka_address;
+}
+
+void event_feed::set_kafka_address(std::string address) {
+  const std::lock_guard lock(mailbox_->mutex);
+  mailbox_->kafka_address = std::move(address);
+}
+
+void event_feed::end_waits() {
+  const std::lock_guard lock(mailbox_->mutex);
+  mailbox_->ends_waits = true;  // seen with the next tick
+}
+
+void event_feed::stop() {
+  std::call_once(started_, [] {});
+  std::vector<task> dropped;
+  {
+    const std::lock_guard lock(mailbox_->mutex);
+    mailbox_->stops = true;
+    dropped.swap(mailbox_->tasks);
+  }
+  mailbox_->changed.notify_one();
+  if (thread_.joinable()) thread_.join();
+  waiters_.clear();
+}
+
+void event_feed::run() {
+  std::vector<std::unique_ptr<subscription>> subscriptions;
+  for (const auto& s : systems_) subscriptions.push_back(s.door->subscribe([to = mailbox_] { to->tell_of_events(); }));
+  while (auto next = await_turn()) {
+    // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
+    const auto began_ms = now_ms();
+    if (next->counts) guarded([this] { count(); });
+    for (auto& work : next->tasks) guarded(std::exchange(work, nullptr));
+    if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
+    wake_waiters(next->ends_waits);
+  }
+}
+
+std::optional<event_feed::turn> event_feed::await_turn() {
+  auto until_ms = tick_at_ms_;
+  for (const auto& w : waiters_) until_ms = std::min(until_ms, w.until_ms);
+  auto& m = *mailbox_;
+  for (std::unique_lock lock(m.mutex); !m.stops;) {
+    const auto now = now_ms(), due_ms = m.has_events ? std::min(until_ms, count_at_ms_) : until_ms;
+    if (now >= due_ms || !m.tasks.empty())
+      return turn{std::exchange(m.tasks, {}), now >= count_at_ms_ && std::exchange(m.has_events, false), m.ends_waits};
+    m.changed.wait_for(lock, std::chrono::milliseconds(due_ms - now));
+  }
+  return std::nullopt;
+}
+
+// Readers see an event once it is counted. The pause makes their batches larger under load; an event after a quiet time does not wait.
+void event_feed::count() {
+  counted_ms_ = now_ms();
+  count_at_ms_ = counted_ms_ + pace_.pause_ms(false);
+  bool is_whole = true;
+  for (std::size_t s = 0; s < systems_.size(); ++s)
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
+      const auto& door = door_of(systems_[s], shard);
+      auto& index = indexes_[s][shard];
+      if (door.history().empty()) continue;  // this node has no copy yet
+      // Another node is asked only for what its leader has told of: all readers would wait for one that has no leader.
+      if (door.queries_wait({}) && (!door.others()->has_leader() || door.next_offset() <= index.counted())) continue;
+      guarded([&] { is_whole = index.count() && is_whole; });
+    }
+  if (is_whole) return;
+  count_at_ms_ = 0;
+  mailbox_->tell_of_events();
+}
+
+void event_feed::tick(std::int64_t at_ms) {
+  tick_at_ms_ = at_ms + tick_every_ms;
+  pace_.note(at_ms, std::clock() / (CLOCKS_PER_SEC / 1000));
+  groups_.tick(at_ms);
+  if (at_ms < measure_at_ms_) return;
+  measure_at_ms_ = at_ms + measure_every_ms;
+  std::uint64_t most = 0;
+  for (const auto& [name, g] : groups_.all()) {
+    std::uint64_t lag = 0;
+    for (const auto& t : topics_.all()) lag += lag_of(g, t).value_or(0);
+    most = std::max(most, lag);
+  }
+  lag_.set(static_cast<double>(most));
+}
+
+std::optional<std::uint64_t> event_feed::lag_of(const consumer_group& g, const topic& t) {
+  if (!g.has_committed(t) && !g.is_reading(t)) return std::nullopt;
+  std::uint64_t lag = 0;
+  for (std::uint32_t p = 0; p < t.partitions(); ++p) lag += end_of(t, p) - std::min(end_of(t, p), g.next_of(t, p));
+  return lag;
+}
+
+void event_feed::await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done) {
+  if (ready()) return done(true);
+  waiters_.push_back({now_ms() + wait_ms, std::move(ready), std::move(done)});
+}
+
+void event_feed::wake_waiters(bool all) {
+  const auto now = now_ms();
+  for (auto w = waiters_.begin(); w != waiters_.end();) {
+    bool is_ready = false;
+    guarded([&] { is_ready = w->ready(); });
+    const bool ends = is_ready || all || now >= w->until_ms;
+    if (ends) guarded([&] { w->done(is_ready); });
+    w = ends ? waiters_.erase(w) : std::next(w);
+  }
+}
+
+// A cluster serves one system.
+void event_feed::await_linearizable(std::function<void(bool)> done) {
+  auto& door = *systems_.front().door;
+  if (!door.may_lag()) return await_counted(std::move(done));
+  door.await_linearizable([this, to = mailbox_, done = std::move(done)](const std::optional<rejection>& why) {
+    to->add([this, done, failed = why.has_value()] { failed ? done(false) : await_counted(done); });
+  });
+}
+
+void event_feed::await_counted(std::function<void(bool)> done) {
+  std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
+  for (std::size_t s = 0; s < systems_.size(); ++s)
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
+      goals.emplace_back(&indexes_[s][shard], door_of(systems_[s], shard).next_offset());
+  const auto is_reached = [this, goals] {
+    const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
+    is_indexed_ = is_indexed_ || all;
+    return all;
+  };
+  if (!is_reached()) {
+    count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
+    mailbox_->tell_of_events();  // also after a count that failed
+  }
+  await(counting_wait_ms, is_reached, std::move(done));
+}
+
+void event_feed::guarded(const task& work) {
+  try {
+    work();
+  } catch (const std::exception& e) {
+    if (now_ms() < log_at_ms_) return;
+    log_at_ms_ = now_ms() + log_every_ms;
+    telemetry::log(telemetry::level::error, "the event feed failed; its readers try again", {{"reason", e.what()}});
+  }
+}
+
+}  // namespace crema::feed

@@ -1,0 +1,239 @@
+// Consumer groups: the membership of one, and the coordinator that keeps them all.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/codec.hpp"
+#include "core/ports/feed_source.hpp"
+#include "feed/settings.hpp"
+#include "feed/topics.hpp"
+
+namespace crema::feed {
+
+/// With Kafka's names and numbers.
+enum class group_error : std::int16_t {
+  none = 0,
+  offset_metadata_too_large = 12,
+  coordinator_not_available = 15,
+  not_coordinator = 16,
+  illegal_generation = 22,
+  inconsistent_group_protocol = 23,
+  invalid_group_id = 24,
+  unknown_member_id = 25,
+  invalid_session_timeout = 26,
+  rebalance_in_progress = 27,
+  group_authorization_failed = 30,
+  policy_violation = 44,
+  non_empty_group = 68,
+  group_id_not_found = 69,
+  member_id_required = 79,
+  group_max_size_reached = 81,
+  fenced_instance_id = 82,
+};
+
+enum class group_state : std::uint8_t { empty, preparing_rebalance, completing_rebalance, stable };
+/// As Kafka writes it: "PreparingRebalance".
+std::string_view name_of(group_state s) noexcept;
+
+struct assignment {
+  std::string bytes;                                              ///< as the leader sent them
+  std::vector<std::pair<std::string, std::uint32_t>> partitions;  ///< what they say, for operators
+};
+
+struct member {
+  std::string id;        ///< empty in a join: it has none yet
+  std::string instance;  ///< group.instance.id; empty: none
+  std::string client, host;
+  std::int64_t session_ms = 0, rebalance_ms = 0;
+  std::vector<std::pair<std::string, std::string>> protocols;  ///< name and metadata; what it likes best comes first
+  std::vector<std::string> topics;                             ///< to which it subscribes
+  assignment assigned;
+
+  /// nullptr: it does not know this protocol.
+  const std::string* metadata(std::string_view protocol) const noexcept;
+};
+
+/// Who a member says that it is.
+struct member_claim {
+  std::string id, instance;
+  std::int32_t generation = -1;
+};
+
+struct join_answer {
+  group_error error = group_error::none;
+  std::string member_id;
+  std::int32_t generation = -1;
+  std::string protocol = {}, leader = {};
+  std::vector<member> members = {};  ///< for the leader only
+};
+
+/// What clients have filled in all groups together. It grows at once, and shrinks when the coordinator measures it.
+struct group_memory {
+  const std::size_t& bytes_max;
+  std::size_t used_bytes = 0;
+
+  /// False: there is no room. What does not grow always has room.
+  bool replace(std::size_t old_bytes, std::size_t new_bytes) noexcept;
+};
+
+/// Who belongs to one consumer group, by Kafka's classic protocol: all members join, their leader assigns the partitions, and each member
+/// gets its share by a sync. That is one generation. A member that comes, leaves or falls silent begins the next one.
+///
+/// A pure state machine: time is passed in, in milliseconds of a steady clock. Each reply is called exactly once, at once or by a later
+/// call, and must not call the group.
+class group {
+ public:
+  using join_reply = std::function<void(const join_answer&)>;
+  using sync_reply = std::function<void(group_error, const std::string& assigned)>;
+
+  /// Both outlive it.
+  group(const feed_settings& settings, group_memory& memory) : settings_(settings), memory_(memory) {}
+
+  /// `new_id`: for a member that has none. `confirms_id`: it can first be told this id, and comes again with it. Then a client that gives
+  /// up and tries again leaves no member behind.
+  void join(member who, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply);
+  /// `shares`: by member id, from the leader.
+  void sync(const member_claim& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply);
+  group_error heartbeat(const member_claim& who, std::int64_t now_ms);
+  /// By its id, or by its instance alone.
+  group_error leave(const member_claim& who, std::int64_t now_ms);
+  /// A client that is no member, and says so with generation -1, may commit while the group is empty.
+  group_error admit_commit(const member_claim& who, std::int64_t now_ms);
+  /// Removes the members that are late.
+  void tick(std::int64_t now_ms);
+  /// Another node coordinates from now on: all who wait are told so.
+  void resign();
+
+  group_state state() const noexcept { return state_; }
+  std::int32_t generation() const noexcept { return generation_; }
+  const std::string& protocol() const noexcept { return protocol_; }
+  /// The leader first. They die with the next change.
+  std::vector<const member*> members() const;
+  /// About what it takes of group_memory.
+  std::size_t bytes() const noexcept;
+  /// It has no member, and expects none.
+  bool is_unused() const noexcept { return members_.empty() && promised_.empty(); }
+
+  /// Of a stable group, so that it goes on with the next coordinator. Of an empty one: "".
+  std::string encode() const;
+  /// Into a new group. Throws decode_error.
+  void restore(std::string_view encoded, std::int64_t now_ms);
+
+ private:
+  struct session {
+    member is;
+    std::int64_t heard_ms = 0;
+    join_reply joining = {};
+    sync_reply syncing = {};
+
+    void refuse_waiting(group_error why);
+  };
+  session* find(std::string member::*by, const std::string& wanted);
+  group_error identify(const member_claim& who);
+  group_error hear(const member_claim& who, std::int64_t now_ms);
+  group_error check(const member& who) const;
+  void remove_if(const std::function<bool(const session&)>& goes, std::int64_t now_ms);
+  void begin_rebalance(std::int64_t now_ms);
+  void complete_join(std::int64_t now_ms);
+  void enter(group_state next, std::int64_t now_ms);
+  std::string elect_protocol() const;
+
+  const feed_settings& settings_;
+  group_memory& memory_;
+  group_state state_ = group_state::empty;
+  std::int32_t generation_ = 0;
+  std::string protocol_;
+  std::vector<session> members_;                      // the oldest first: it leads
+  std::map<std::string, std::int64_t> promised_;      // ids that were told, and until when they count
+  std::int64_t not_before_ms_ = 0, deadline_ms_ = 0;  // of this step of a rebalance
+};
+
+/// A partition of which a reader by HTTP has a batch.
+struct lease {
+  std::uint64_t number = 0;
+  std::int64_t until_ms = 0;
+  std::string reader;
+};
+
+struct consumer_group {
+  group members;
+  std::vector<offset_map> offsets;  ///< by system
+  std::map<partition_key, lease> leases = {};
+  std::map<std::string, std::uint32_t> turns = {};  ///< by topic: the partition that is leased next
+  std::int32_t stored_generation = 0;
+
+  /// nullptr: nothing is committed.
+  const committed_offset* committed(const topic& t, std::uint32_t partition) const;
+  /// The committed offset, or the beginning.
+  std::uint64_t next_of(const topic& t, std::uint32_t partition) const {
+    const auto* const at = committed(t, partition);
+    return at == nullptr ? 0 : at->offset;
+  }
+  bool has_committed(const topic& t) const;
+  /// A member subscribes to it, or has a batch of it.
+  bool is_reading(const topic& t) const;
+  /// Nothing of it is in use, or on disk.
+  bool is_unused() const;
+};
+
+/// 1 to 255 bytes without control characters: it is part of a key on disk.
+bool is_group_name(std::string_view name) noexcept;
+
+/// All consumer groups of a process: their members, their committed offsets, and what readers by HTTP have not acknowledged yet.
+///
+/// The node that leads the first shard coordinates. Offsets are notes in that shard of their topic's system, so they are as durable as its
+/// events. Memory runs ahead of the disk, and is read anew with each term: so call confirm() before a client is told an offset.
+///
+/// Of one thread; time is passed in. What is called `done` is called once, on any thread.
+class coordinator {
+ public:
+  using outcome = std::function<void(group_error)>;
+  struct commit_entry {
+    const topic* of = nullptr;
+    std::uint32_t partition = 0;
+    std::optional<committed_offset> to;  ///< nothing: as if it had never committed
+  };
+
+  /// `stores`: the first shard of each system. They and the settings outlive it.
+  coordinator(const feed_settings& settings, std::vector<feed_source*> stores) : settings_(settings), stores_(std::move(stores)) {}
+
+  /// Whether this node coordinates now. Reads the groups where it has just begun to, and forgets them where it has ended.
+  bool is_active(std::int64_t now_ms);
+  /// Makes the group where it is missing. It goes again with a tick that finds it unused. nullptr: `why` says why.
+  consumer_group* open(const std::string& name, std::int64_t now_ms, group_error& why);
+  /// nullptr: there is none.
+  consumer_group* find(const std::string& name);
+  const std::map<std::string, consumer_group>& all() const noexcept { return groups_; }
+
+  /// Of a group that is there. `done` once they are durable, or with policy_violation where their texts have no room.
+  void commit(const std::string& name, const std::vector<commit_entry>& entries, outcome done);
+  /// `done` once all that is in memory now is durable, and no other node has taken over.
+  void confirm(outcome done);
+  /// With its offsets in one system, or in all. Refused while it has members.
+  void remove(const std::string& name, std::optional<std::size_t> system, outcome done);
+  /// Stores its members if a rebalance has ended.
+  void store_members(const std::string& name);
+  /// Ends sessions and leases whose time is over.
+  void tick(std::int64_t now_ms);
+
+ private:
+  consumer_group& add(const std::string& name);
+  void load(std::int64_t now_ms);
+  void measure();
+  void replace(const std::string& name, std::map<std::size_t, offset_map> by_system, outcome done);
+
+  const feed_settings& settings_;
+  const std::vector<feed_source*> stores_;
+  group_memory memory_{settings_.groups_bytes_max};
+  std::vector<std::uint64_t> terms_;  // of the stores, in which the groups were read; empty: this node does not coordinate
+  std::map<std::string, consumer_group> groups_;
+};
+
+}  // namespace crema::feed

@@ -1,0 +1,421 @@
+// Records: commands, events, states and rows. They are put together from fields, so that each field is written once. The binary codec,
+// JSON, JSON Schema and index keys are all made from the fields' descriptions.
+//
+//   struct qty {                                                     // a field: its member, its name outside and its limits
+//     std::int64_t qty = 0;
+//     static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1)}; }
+//   };
+//   struct place_order : command<"place_order", product_name, qty> {};
+//   struct ordered : event<"Ordered", product_name, qty, create_time> {};
+//
+//   compose<ordered>(c, create_time{g.now})                          // product_name and qty of the command c
+//
+// The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
+// Any thread may read both. Names and the order of the fields are on disk: FROZEN, append only.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <crema/decimal.hpp>
+#include <crema/time.hpp>
+
+namespace crema {
+
+/// The literals of an enumeration, by value from 0. Their order is persisted: FROZEN, append only. Written beside the enumeration:
+///   constexpr auto texts(drink_status) { return one_of("PaymentApproved", "Receipted", "Made", "DrinkCanceled"); }
+template <class... Text>
+constexpr std::array<std::string_view, sizeof...(Text)> one_of(Text... text) {
+  return {text...};
+}
+template <class Enum>
+inline constexpr auto literals_of = texts(Enum{});
+
+template <class Enum>
+constexpr std::string_view literal_of(Enum e) noexcept {
+  return literals_of<Enum>[static_cast<std::size_t>(e)];
+}
+
+enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal };
+
+/// What a text stands for, where only a library can tell whether it is right (text_formats in declaration.hpp).
+enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
+
+/// One field's value while it is on its way between a struct and the outside. A string_view lives as long as its source.
+/// integer, time (ms), date (yyyymmdd) and literal (index) travel as int64.
+using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view>;
+
+struct field_spec {
+  // What a codec reads comes first, so that it shares a cache line.
+  std::string_view name;
+  std::size_t offset = 0;  ///< of the member in the object, in bytes
+  scalar (*read)(const void* member) = nullptr;
+  void (*write)(void* member, const scalar& value) = nullptr;
+  field_kind kind = field_kind::integer;
+  text_format format = text_format::any;
+  bool nullable = false;   ///< null is a value (std::optional member)
+  bool required = false;   ///< must be sent by the caller
+  bool hidden = false;     ///< kept, never answered
+  bool omittable = false;  ///< of a partial update: left out means unchanged, so null is refused
+  bool personal = false;   ///< goes when its person is forgotten (crema restore --forget)
+  std::int64_t min = std::numeric_limits<std::int64_t>::min();
+  std::int64_t max = std::numeric_limits<std::int64_t>::max();
+  std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
+  std::size_t max_length = 255;            ///< characters
+  std::vector<std::string_view> literals;  ///< literal: the allowed texts, by index
+  std::vector<std::string_view> aliases;   ///< other names accepted as input
+  std::string_view meaning;                ///< one sentence for people, shown in schemas
+
+  std::optional<std::string> (*keep)(std::string_view sent) = nullptr;  ///< what is kept of a text that a caller sent; nothing: refused
+  std::string_view keep_rule;                                           ///< then the sentence goes on: "must " + this
+  std::string_view keep_form;                                           ///< texts that are kept, as a regular expression of JSON Schema
+  std::string_view example;                                             ///< as JSON text: shown in schemas, and a good body is made of them
+
+  scalar get(const void* object) const { return read(static_cast<const std::byte*>(object) + offset); }
+  /// The scalar's alternative matches `kind`; monostate only if nullable.
+  void set(void* object, const scalar& value) const { write(static_cast<std::byte*>(object) + offset, value); }
+
+  field_spec&& at_least(std::int64_t v) && { return with(min, v); }
+  field_spec&& at_most(std::int64_t v) && { return with(max, v); }
+  field_spec&& length(std::size_t shortest, std::size_t longest) && { return with(min_length, shortest).with(max_length, longest); }
+  field_spec&& must() && { return with(required, true); }
+  field_spec&& hide() && { return with(hidden, true); }
+  field_spec&& is_personal() && { return with(personal, true); }
+  field_spec&& is_a(text_format f) && { return with(format, f); }
+  field_spec&& may_be_left_out() && { return with(omittable, true); }
+  field_spec&& such_as(std::string_view json_text) && { return with(example, json_text); }
+  field_spec&& means(std::string_view text) && { return with(meaning, text); }
+  /// For what must not get in as it was sent: a card number is cut to what may be seen before anything else has it.
+  field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
+    return with(keep, f).with(keep_rule, rule).with(keep_form, form);
+  }
+  field_spec&& alias(std::string_view other) && {
+    aliases.push_back(other);
+    return std::move(*this);
+  }
+
+ private:
+  template <class T>
+  field_spec&& with(T& member, T v) {
+    member = v;
+    return std::move(*this);
+  }
+};
+
+/// A field's position in the list of a record is its tag on disk: FROZEN. Append new fields at the end, never reorder or remove one.
+using field_list = std::vector<field_spec>;
+
+namespace detail {
+
+template <class T>
+inline constexpr bool is_optional = false;
+template <class T>
+inline constexpr bool is_optional<std::optional<T>> = true;
+
+template <class T>
+void describe_type(field_spec& spec) {
+  if constexpr (is_optional<T>) {
+    spec.nullable = true;
+    describe_type<typename T::value_type>(spec);
+  } else if constexpr (std::is_same_v<T, bool>) {
+    spec.kind = field_kind::boolean;
+  } else if constexpr (std::is_enum_v<T>) {
+    spec.kind = field_kind::literal;
+    spec.literals.assign(literals_of<T>.begin(), literals_of<T>.end());
+  } else if constexpr (std::is_integral_v<T>) {  // what the member cannot hold is out of range, not cut off
+    spec.kind = field_kind::integer;
+    spec.min = static_cast<std::int64_t>(std::numeric_limits<T>::lowest());
+    if constexpr (std::is_signed_v<T> || sizeof(T) < sizeof(std::int64_t)) spec.max = std::numeric_limits<T>::max();
+  } else if constexpr (std::is_same_v<T, decimal>) {
+    spec.kind = field_kind::decimal;
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    spec.kind = field_kind::text;
+  } else if constexpr (std::is_same_v<T, timestamp>) {
+    spec.kind = field_kind::time;
+  } else {
+    static_assert(std::is_same_v<T, calendar_date>,
+                  "a field is an integer, decimal, bool, enum, std::string, timestamp, calendar_date or an optional of one");
+    spec.kind = field_kind::date;
+  }
+}
+
+template <class T>
+scalar read_member(const void* member) {
+  const auto& v = *static_cast<const T*>(member);
+  if constexpr (is_optional<T>)
+    return v ? read_member<typename T::value_type>(&*v) : scalar{};
+  else if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
+    return v;
+  else if constexpr (std::is_same_v<T, std::string>)
+    return std::string_view(v);
+  else if constexpr (std::is_same_v<T, timestamp>)
+    return v.ms;
+  else if constexpr (std::is_same_v<T, calendar_date>)
+    return std::int64_t{v.yyyymmdd};
+  else
+    return static_cast<std::int64_t>(v);
+}
+
+template <class T>
+T from_scalar(const scalar& s) {
+  if constexpr (is_optional<T>)
+    return std::holds_alternative<std::monostate>(s) ? T() : T(from_scalar<typename T::value_type>(s));
+  else if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
+    return std::get<T>(s);
+  else if constexpr (std::is_same_v<T, std::string>)
+    return std::string(std::get<std::string_view>(s));
+  else if constexpr (std::is_same_v<T, calendar_date>)
+    return {static_cast<std::int32_t>(std::get<std::int64_t>(s))};
+  else if constexpr (std::is_same_v<T, timestamp>)
+    return {std::get<std::int64_t>(s)};
+  else
+    return static_cast<T>(std::get<std::int64_t>(s));
+}
+
+template <class T>
+void write_member(void* member, const scalar& s) {
+  *static_cast<T*>(member) = from_scalar<T>(s);
+}
+
+/// How far a part lies behind the beginning of its object. (offsetof knows no base classes.)
+inline std::size_t offset_in(const void* object, const void* part) noexcept {
+  return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
+}
+
+template <class Object, class T>
+field_spec describe_member(std::string_view name, T Object::*member) {
+  const Object probe{};
+  field_spec spec;
+  spec.name = name;
+  spec.offset = offset_in(&probe, &(probe.*member));
+  spec.read = &read_member<T>;
+  spec.write = &write_member<T>;
+  describe_type<T>(spec);
+  return spec;
+}
+
+}  // namespace detail
+
+/// Describes the member `Member`, named `name` in JSON. Limits are added by the chained calls of field_spec.
+template <auto Member>
+field_spec field(std::string_view name) {
+  return detail::describe_member(name, Member);
+}
+
+/// What a struct must offer to be a command, event, state or row.
+template <class T>
+concept record = requires {
+  { T::type_name } -> std::convertible_to<std::string_view>;  // FROZEN once a release has written it
+  { T::fields() } -> std::same_as<field_list>;
+};
+
+/// All that is compiled for each type. A shared pointer of its own would be a hundred functions more.
+struct record_traits {
+  std::string_view name;
+  std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
+  field_list (*list_fields)() = nullptr;
+  void* (*create)(const void* original) = nullptr;  ///< null: with each field at its default
+  void (*destroy)(void*) = nullptr;
+  void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
+};
+
+struct record_type : record_traits {
+  explicit record_type(const record_traits& traits);
+
+  field_list fields;
+  std::shared_ptr<const void> defaults;  ///< what make() gives
+
+  std::shared_ptr<void> make() const { return copy(nullptr); }
+  std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
+  /// `object` is of this type, and comes from `new`.
+  std::shared_ptr<void> own(void* object) const;
+  const field_spec* find(std::string_view field_name) const noexcept;
+};
+
+template <record T>
+const record_type& type_of() {
+  static constexpr auto traits = [] {
+    record_traits t{T::type_name, 1, &T::fields};
+    if constexpr (requires { T::version; }) t.version = T::version;
+    t.create = [](const void* p) -> void* { return p != nullptr ? new T(*static_cast<const T*>(p)) : new T(); };
+    t.destroy = [](void* p) { delete static_cast<T*>(p); };
+    if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
+      t.upcast = [](std::uint16_t from, void* p) { T::upcast(from, *static_cast<T*>(p)); };
+    return t;
+  }();
+  static const record_type type(traits);
+  return type;
+}
+
+/// Types by their persisted names.
+using type_catalog = std::unordered_map<std::string_view, const record_type*>;
+
+class value {
+ public:
+  value() = default;
+  value(const record_type& type, std::shared_ptr<const void> data) : type_(&type), data_(std::move(data)) {}
+
+  template <record T>
+  static value of(T object) {
+    const auto& type = type_of<T>();
+    return {type, type.own(new T(std::move(object)))};
+  }
+
+  /// With each field at its default. It lives as long as its type, so no thread counts references to it.
+  static value defaults_of(const record_type& type) { return {type, {std::shared_ptr<void>(), type.defaults.get()}}; }
+
+  explicit operator bool() const noexcept { return data_ != nullptr; }
+  const record_type& type() const noexcept { return *type_; }
+  const void* data() const noexcept { return data_.get(); }
+
+  /// The object if it is a T, else nullptr.
+  template <record T>
+  const T* as() const noexcept {
+    return type_ == &type_of<T>() ? static_cast<const T*>(data_.get()) : nullptr;
+  }
+
+  /// A copy in which one of its fields is another.
+  value with(const field_spec& f, const scalar& s) const {
+    auto changed = type_->copy(data());
+    f.set(changed.get(), s);
+    return {*type_, std::move(changed)};
+  }
+
+ private:
+  const record_type* type_ = nullptr;
+  std::shared_ptr<const void> data_;
+};
+
+/// Fields of an aggregate as a caller has read them and sends them back, though the command cannot change them. They have to be so still.
+struct as_read {
+  value row;                        ///< of the aggregate's type; empty where there are none
+  std::vector<std::size_t> fields;  ///< their positions
+};
+/// The first field that `present`, of the same type, has otherwise; nullptr where there is none.
+const field_spec* changed_since(const as_read& sent, const void* present);
+
+namespace detail {
+
+struct placed_part {
+  field_list (*fields)();
+  std::size_t offset;
+};
+field_list fields_of(std::initializer_list<placed_part> parts);
+
+template <class Part, class From, class... More>
+const Part& last_with(const From& from, const More&... more) {
+  if constexpr ((std::derived_from<More, Part> || ...)) {
+    return last_with<Part>(more...);
+  } else {
+    static_assert(std::derived_from<From, Part>, "a field of the record is in nothing that it is composed of");
+    return from;
+  }
+}
+
+template <class Part, class... From>
+Part part_of(const From&... from) {
+  if constexpr (requires { typename Part::parts; })
+    return Part::parts::of(from...);
+  else
+    return last_with<Part>(from...);
+}
+
+/// Whether From has a field of Part.
+template <class Part, class From>
+constexpr bool has_part() {
+  if constexpr (requires { typename Part::parts; })
+    return Part::parts::template any_in<From>;
+  else
+    return std::derived_from<From, Part>;
+}
+
+}  // namespace detail
+
+/// Several fields as one: what an aggregate's state and its events share. A part is a field, or facts in their turn.
+template <class... Part>
+struct facts : Part... {
+  using parts = facts;
+
+  template <class... From>
+  static facts of([[maybe_unused]] const From&... from) {
+    return {detail::part_of<Part>(from...)...};
+  }
+  template <class From>
+  static constexpr bool any_in = (detail::has_part<Part, From>() || ...);
+
+  static field_list fields() {
+    [[maybe_unused]] const facts whole{};
+    return detail::fields_of({{&Part::fields, detail::offset_in(&whole, static_cast<const Part*>(&whole))}...});
+  }
+};
+
+/// The same field, kept but never answered.
+template <class Field>
+struct hidden : Field {
+  using parts = hidden;
+
+  template <class... From>
+  static hidden of(const From&... from) {
+    return {detail::part_of<Field>(from...)};
+  }
+  template <class From>
+  static constexpr bool any_in = detail::has_part<Field, From>();
+
+  static field_list fields() {
+    auto all = Field::fields();
+    for (auto& f : all) f.hidden = true;
+    return all;
+  }
+};
+
+/// A text as an argument of a template.
+template <std::size_t Size>
+struct fixed_string {
+  char text[Size]{};
+  constexpr fixed_string(const char (&literal)[Size]) { std::copy_n(literal, Size, text); }  // NOLINT(google-explicit-constructor)
+};
+
+template <fixed_string Name, class... Part>
+struct named : facts<Part...> {
+  static constexpr std::string_view type_name{Name.text, sizeof Name.text - 1};
+};
+
+// What a record is to its system; to C++ they are all the same.
+template <fixed_string Name, class... Part>
+using event = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using state = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using command = named<Name, Part...>;
+template <fixed_string Name, class... Part>
+using row = named<Name, Part...>;
+
+/// A record made of others: each field comes from the last of them that has it. One that nobody has does not compile.
+template <record Record, class... From>
+Record compose(const From&... from) {
+  return {Record::parts::of(from...)};
+}
+
+/// How far an aggregate has come.
+template <class Enum>
+struct status {
+  Enum status{};
+  static field_list fields() { return {field<&status::status>("status")}; }
+};
+template <class Enum>
+status(Enum) -> status<Enum>;
+
+}  // namespace crema

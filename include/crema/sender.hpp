@@ -1,0 +1,25 @@
+// Who sent a command, for rules that do not take a customer's word. A command that has this part gets it from the HTTP API, never from
+// the request's body. It is a field of the command, so it stays with a command that is forwarded or replayed.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <crema/record.hpp>
+
+namespace crema {
+
+struct sender {
+  static constexpr std::string_view field_name = "senderRoles";
+
+  std::string sender_roles{};  ///< those whose grants allow this command, each in brackets: "[guest][host]"
+
+  static std::string listed(std::string_view role) { return "[" + std::string(role) + "]"; }
+  /// A manager, or anybody where the node asks for no token.
+  bool is_trusted() const noexcept { return sender_roles.empty(); }
+  bool acts_as(std::string_view role) const { return sender_roles.find(listed(role)) != std::string::npos; }
+
+  static field_list fields() { return {field<&sender::sender_roles>(field_name).hide()}; }
+};
+
+}  // namespace crema

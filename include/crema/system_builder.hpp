@@ -1,0 +1,453 @@
+// The vocabulary in which a system is written. It erases the types of the rules, and gives a system_declaration.
+//
+// Start here: behaviors/cafeteria/cafeteria.cpp, which reads like the sticky notes of an event storming.
+#pragma once
+
+#include <algorithm>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include <crema/declaration.hpp>
+
+namespace crema {
+
+namespace detail {
+std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports one that is not there
+template <record Row, class T, class Facts>
+requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
+  const Row probe{};
+  return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
+}
+finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
+}  // namespace detail
+
+/// Adds finders and grants to a collection.
+template <record Row, class Self>
+class resource_builder {
+ public:
+  /// Equality on the given members; the query parameters carry the fields' names.
+  template <class... Member>
+  Self& finder(std::string finder_name, Member... members) {
+    return add({std::move(finder_name), {detail::position_of<Row>(members)...}, false, false});
+  }
+  /// As `finder`, answered as a plain JSON array of rows with their ids.
+  template <class... Member>
+  Self& plain_finder(std::string finder_name, Member... members) {
+    return add({std::move(finder_name), {detail::position_of<Row>(members)...}, false, true});
+  }
+  /// Rows whose member is at most the parameter.
+  template <class Member>
+  Self& finder_up_to(std::string finder_name, Member member) {
+    return add({std::move(finder_name), {detail::position_of<Row>(member)}, true, false});
+  }
+  /// Equality on a status that is one of these: "the open ones".
+  template <class Member>
+  Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
+    finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}};
+    const auto& all = type_of<Row>().fields.at(f.fields.front()).literals;
+    for (const auto literal : literals) f.among.push_back(std::ranges::find(all, literal) - all.begin());  // check() reports an unknown one
+    return add(std::move(f));
+  }
+  /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
+  template <class... Member>
+  Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
+    return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
+  }
+  /// A person with this role may do this to every row.
+  Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }
+  /// … to rows whose member is the person's own.
+  template <class Member>
+  Self& lets_own(std::string role, Member own, std::vector<std::string> may) {
+    return grant({std::move(role), detail::position_of<Row>(own), std::move(may)});
+  }
+
+ private:
+  Self& builder() { return static_cast<Self&>(*this); }
+  Self& add(finder_declaration f) {
+    builder().resource().finders.push_back(std::move(f));
+    return builder();
+  }
+  Self& grant(grant_declaration g) {
+    builder().resource().grants.push_back(std::move(g));
+    return builder();
+  }
+};
+
+template <record State>
+class context_builder : public resource_builder<State, context_builder<State>> {
+ public:
+  context_builder(system_declaration& system, std::size_t at) : system_(&system), at_(at) {}
+
+  /// Commands that decide(const State&, const Command&, const given&) takes.
+  template <record... Command>
+  context_builder& handles() {
+    (self().commands.push_back({&type_of<Command>(), &decide_erased<Command>}), ...);
+    return *this;
+  }
+  /// Events that evolve(State&, const Event&) folds.
+  template <record... Event>
+  context_builder& records() {
+    static_assert(!(evolves_by_a_part<State, Event> || ...), "an evolve takes what several events share: write it for each event itself");
+    (self().events.push_back(handler_of<Event>()), ...);
+    return *this;
+  }
+  template <record Command>
+  context_builder& on_create() {
+    return on(verb::create, {}, type_of<Command>());
+  }
+  template <record Command>
+  context_builder& on_status(std::string status) {
+    return on(verb::patch, std::move(status), type_of<Command>());
+  }
+  template <record Command>
+  context_builder& on_patch() {
+    return on(verb::patch, {}, type_of<Command>());
+  }
+  template <record Command>
+  context_builder& on_replace() {
+    return on(verb::replace, {}, type_of<Command>());
+  }
+  template <record Command>
+  context_builder& on_remove() {
+    return on(verb::remove, {}, type_of<Command>());
+  }
+
+  /// Aggregates are found by a text made of the command (a sale: phone and month), not by the sender's number.
+  template <record... Command, class Key>
+  context_builder& keyed_by(Key key) {
+    self().key_of = [key](const value& c) {
+      std::string text;
+      (void)((c.as<Command>() != nullptr ? (text = key(*c.as<Command>()), true) : false) || ...);
+      return text;
+    };
+    return *this;
+  }
+  /// Where a new aggregate lives, or one that is found by a key: those with an equal member live together. `Command`: what makes or finds
+  /// it.
+  template <record... Command, class Member>
+  context_builder& placed_by(Member member) {
+    return at_home<Member, Command...>([member](const auto& c) { return home_of(std::invoke(member, c)); });
+  }
+  /// … with the aggregate that has this number.
+  template <record... Command, class Member>
+  context_builder& lives_with(Member number) {
+    return at_home<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
+  }
+  /// What the deciders of this context ask others for. They live in one shard, so that their steps stand or fall together.
+  template <record... Command>
+  context_builder& asks() {
+    (self().asks.push_back({&type_of<Command>(), false}), ...);
+    return *this;
+  }
+  /// … where nothing is recorded for it: these may live anywhere.
+  template <record... Command>
+  context_builder& only_reads() {
+    (self().asks.push_back({&type_of<Command>(), true}), ...);
+    return *this;
+  }
+  /// Its aggregates are few, and seldom change: every decider may read them all (given::all), without a message, in any shard.
+  context_builder& is_reference_data() {
+    self().is_reference_data = true;
+    return *this;
+  }
+  context_builder& guarded_by(std::string bulkhead) {
+    self().bulkhead = std::move(bulkhead);
+    return *this;
+  }
+
+  resource_declaration& resource() { return *self().resource; }
+
+ private:
+  context_declaration& self() { return system_->contexts[at_]; }
+  template <record Command>
+  static result<outcome> decide_erased(const void* s, const void* c, const given& g) {
+    return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
+  }
+  template <record Event>
+  static event_handler handler_of() {
+    event_handler h{&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
+    if constexpr (requires(const State& s, const Event& e) { restated(s, e); })
+      h.restated = [](const void* s, const void* e) {
+        return value::of(restated(*static_cast<const State*>(s), *static_cast<const Event*>(e)));
+      };
+    return h;
+  }
+  // The state has the member, too: so it is known where an aggregate belongs that is there already.
+  template <class Member, record... Command, class Home>
+  context_builder& at_home(Home home) {
+    self().home_of = [home](const value& c) {
+      std::optional<std::uint64_t> found;
+      (void)((c.as<Command>() != nullptr ? (found = home(*c.as<Command>()), true) : false) || ...);
+      if constexpr (std::invocable<const Member&, const State&>)
+        if (const auto* s = c.as<State>()) found = home(*s);
+      return found;
+    };
+    return *this;
+  }
+  context_builder& on(verb v, std::string status, const record_type& command) {
+    resource().verbs.push_back({v, std::move(status), &command});
+    return *this;
+  }
+  system_declaration* system_;
+  std::size_t at_;
+};
+
+template <record Row>
+class view_builder : public resource_builder<Row, view_builder<Row>> {
+ public:
+  view_builder(system_declaration& system, std::size_t at) : system_(&system), at_(at) {}
+
+  /// Events that apply(rows<Row>&, const Event&, const event_meta&) takes in.
+  template <record... Event>
+  view_builder& takes() {
+    (on<Event>([](rows<Row>& all, const Event& e, const event_meta& m) { apply(all, e, m); }), ...);
+    return *this;
+  }
+  /// As above, by any function.
+  template <record Event, class Apply>
+  view_builder& on(Apply apply) {
+    self().projections.push_back({&type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
+                                    rows<Row> all(store);
+                                    apply(all, *static_cast<const Event*>(e), m);
+                                  }});
+    return *this;
+  }
+  resource_declaration& resource() { return self().resource; }
+
+ private:
+  view_declaration& self() { return system_->views[at_]; }
+  system_declaration* system_;
+  std::size_t at_;
+};
+
+/// In a policy: the number of the aggregate that recorded the event is this field of the command.
+template <class Field>
+struct number_as_field {};
+template <class Field>
+inline constexpr number_as_field<Field> number_as{};
+
+/// What comes of an event elsewhere. Tests and receivers are members of the event, or functions of it.
+template <record Event>
+class policy_builder {
+ public:
+  explicit policy_builder(system_declaration& system) : system_(&system) {}
+
+  /// What follows in this line is for such events only.
+  template <class Test>
+  policy_builder& when(Test test) {
+    applies_ = [test](const Event& e) -> bool { return std::invoke(test, e); };
+    return *this;
+  }
+  template <class Test>
+  policy_builder& unless(Test test) {
+    return when(std::not_fn(test));
+  }
+
+  /// Tells the command that is composed of the event.
+  template <record Command>
+  policy_builder& tell() {
+    return tell<Command>([](const Event& e) { return compose<Command>(e); });
+  }
+  template <record Command, class Field>
+  policy_builder& tell(number_as_field<Field>) {
+    return tell<Command>([](const Event& e, const event_meta& m) { return compose<Command>(e, Field{m.number()}); });
+  }
+  /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
+  template <record Command, class Make>
+  policy_builder& tell(Make make) {
+    const auto make_value = [make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
+      auto c = make(e, m);
+      return c ? value::of(std::move(*c)) : value{};
+    };
+    system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, make_value, {}});  // build() finds the receiver
+    return *this;
+  }
+  /// The command just told goes to the aggregate of this number; by default to the sender's own, or the one that its key finds.
+  template <class To>
+  policy_builder& at(To to) {
+    system_->policies.back().to = [to](const void* e, const event_meta&) {
+      return std::optional(static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Event*>(e))));
+    };
+    return *this;
+  }
+  /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
+  template <class Make>
+  policy_builder& notify(std::string_view context, Make make) {
+    const auto index = system_->context_named(context).index;
+    system_->notifications.push_back({&type_of<Event>(), index, only_where_it_applies<notification>(std::move(make))});
+    return *this;
+  }
+
+ private:
+  template <class Made, class Make>
+  auto only_where_it_applies(Make make) const {
+    return [make = std::move(make), applies = applies_](const void* event, const event_meta& m) -> std::optional<Made> {
+      const auto& e = *static_cast<const Event*>(event);
+      if (applies && !applies(e)) return std::nullopt;
+      if constexpr (std::invocable<const Make&, const Event&, const event_meta&>)
+        return make(e, m);
+      else
+        return make(e);
+    };
+  }
+
+  system_declaration* system_;
+  std::function<bool(const Event&)> applies_;  ///< empty: always
+};
+
+namespace detail {
+
+/// The events are counted.
+struct each_is_one {
+  template <class Event>
+  constexpr std::int64_t operator()(const Event&) const noexcept {
+    return 1;
+  }
+};
+struct as_the_book_says {};
+
+template <class Amount, record... Event>
+struct book_line {
+  std::int64_t sign = 1;
+  Amount amount{};
+
+  /// … by another amount than the rest of the book. A bool counts as 1 or 0.
+  template <class Other>
+  constexpr book_line<Other, Event...> operator()(Other other) const {
+    return {sign, other};
+  }
+};
+
+template <class Member>
+struct numbered {
+  Member number;
+};
+
+}  // namespace detail
+
+/// In a book: these events add to the side …
+template <record... Event>
+inline constexpr detail::book_line<detail::as_the_book_says, Event...> adds{1, {}};
+/// … and these take away from it.
+template <record... Event>
+inline constexpr detail::book_line<detail::as_the_book_says, Event...> takes{-1, {}};
+
+/// In a book: the right side's events say in this member to which aggregate of the left side they belong.
+template <class Member>
+constexpr detail::numbered<Member> numbered_by(Member member) {
+  return {member};
+}
+
+/// Writes the two sides of a book:
+///   s.book("payments", "Each order that stands has its payment.")
+///       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
+///       .right("payments", adds<payment_approved>, takes<payment_canceled>);
+template <class Amount>
+class book_builder {
+ public:
+  book_builder(std::vector<book_declaration>& books, std::size_t at, Amount amount) : books_(&books), at_(at), amount_(amount) {}
+
+  /// Not how many events there were, but the sum of this member of them.
+  template <class Member>
+  book_builder<Member> sums(Member member) {
+    return {*books_, at_, member};
+  }
+  template <class... Line>
+  book_builder& left(std::string name, const Line&... lines) {
+    self().left = std::move(name);
+    (add(book_side::left, lines, nullptr), ...);
+    return *this;
+  }
+  template <class... Line>
+  book_builder& right(std::string name, const Line&... lines) {
+    self().right = std::move(name);
+    (add(book_side::right, lines, nullptr), ...);
+    return *this;
+  }
+  template <class Member, class... Line>
+  book_builder& right(std::string name, detail::numbered<Member> by, const Line&... lines) {
+    self().right = std::move(name);
+    (add(book_side::right, lines, by.number), ...);
+    return *this;
+  }
+
+ private:
+  book_declaration& self() { return (*books_)[at_]; }
+
+  template <class Number, class Own, record... Event>
+  void add(book_side side, const detail::book_line<Own, Event...>& line, Number number) {
+    if constexpr (std::is_same_v<Own, detail::as_the_book_says>)
+      (add_event<Event>(side, line.sign, amount_, number), ...);
+    else
+      (add_event<Event>(side, line.sign, line.amount, number), ...);
+  }
+  template <record Event, class Counted, class Number>
+  void add_event(book_side side, std::int64_t sign, Counted amount, Number number) {
+    auto& e = self().entries.emplace_back(book_entry{&type_of<Event>(), side});
+    e.amount = [=](const void* event) { return sign * static_cast<std::int64_t>(std::invoke(amount, *static_cast<const Event*>(event))); };
+    if constexpr (!std::is_null_pointer_v<Number>)
+      e.number = [=](const void* event) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(event))); };
+  }
+
+  std::vector<book_declaration>* books_;
+  std::size_t at_;
+  Amount amount_;
+};
+
+/// Collects a system. Contexts and views are numbered in the order of their declaration, which is FROZEN: append only.
+class system_builder {
+ public:
+  explicit system_builder(std::string name) { system_.name = std::move(name); }
+
+  template <record State>
+  context_builder<State> context(std::string name, std::string singular, std::string collection) {
+    auto& c = add_context(std::move(name));
+    c.state = &type_of<State>();
+    if constexpr (requires(const State& s) { archived(s); })
+      c.archived = [](const void* s) { return archived(*static_cast<const State*>(s)); };
+    c.resource = resource_declaration{std::move(collection), std::move(singular), c.state};
+    return {system_, c.index};
+  }
+  /// A context that owns views and notifications only.
+  void context(std::string name) { add_context(std::move(name)); }
+
+  template <record Row>
+  view_builder<Row> view(std::string_view context, std::string singular, std::string collection) {
+    const auto index = static_cast<std::uint16_t>(system_.views.size());
+    const resource_declaration shown{std::move(collection), singular, &type_of<Row>()};
+    system_.views.push_back({std::move(singular), index, system_.context_named(context).index, shown, {}});
+    return {system_, index};
+  }
+  template <record Event>
+  policy_builder<Event> whenever() {
+    return policy_builder<Event>(system_);
+  }
+
+  /// What must agree (book_declaration). `says` is for people: one sentence, true whenever nothing is under way.
+  book_builder<detail::each_is_one> book(std::string name, std::string says) {
+    system_.books.push_back({std::move(name), std::move(says)});
+    return {system_.books, system_.books.size() - 1, {}};
+  }
+
+  void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
+  /// Every object of the event feed carries this member, for readers that look for it.
+  void every_event_says(std::string member, bool is) { system_.event_marks.emplace_back(std::move(member), is); }
+
+  /// Resolves receivers and checks the whole. Throws std::logic_error naming the mistake.
+  system_declaration build() &&;
+
+ private:
+  context_declaration& add_context(std::string name);
+  system_declaration system_;
+};
+
+}  // namespace crema

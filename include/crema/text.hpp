@@ -1,0 +1,21 @@
+// For rules that check a caller's text, or repeat it in a rejection. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace crema {
+
+/// "kim@example.com": ASCII, without a display name, quotes or blanks. So it can stand in a header and in a command of SMTP as it is.
+bool is_email_address(std::string_view text) noexcept;
+
+/// What of a caller's text an answer repeats: 'visible, in quotes, and cut …'
+std::string in_quotes(std::string_view text);
+inline constexpr std::size_t in_quotes_bytes_max = 64;
+
+/// The known name nearest to `name` (small edit distance), or empty: for "did you mean".
+std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known);
+
+}  // namespace crema

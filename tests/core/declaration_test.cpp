@@ -1,0 +1,297 @@
+// A declaration is checked before anything starts: each mistake has a sentence, a good system has none.
+#include <crema/system_builder.hpp>
+
+#include <catch2/catch.hpp>
+#include <stdexcept>
+
+namespace crema::declaration_test {
+
+using Catch::Contains;
+
+// The vocabulary of a system finds decide and evolve by argument, so they live beside the types.
+namespace tea_house {
+
+struct size {
+  std::int64_t size = 0;
+  static field_list fields() { return {field<&size::size>("size")}; }
+};
+struct price {
+  std::int64_t price = 0;
+  static field_list fields() { return {field<&price::price>("price")}; }
+};
+struct sum {
+  std::int64_t sum = 0;
+  static field_list fields() { return {field<&sum::sum>("sum")}; }
+};
+
+struct numbered {
+  std::uint64_t number = 0;
+  static field_list fields() { return {field<&numbered::number>("id")}; }
+};
+
+struct poured : event<"poured", size> {};
+struct cup : state<"cup", size, price> {
+  std::int64_t unlisted = 0;
+};
+struct pour : command<"pour", size> {};
+struct bill : state<"bill", sum> {};
+struct charge : command<"charge", sum> {};
+struct charged : event<"charged", sum> {};
+struct spilled : event<"spilled"> {};  // nobody records it
+struct pot : state<"pot", size, price> {};
+struct refilled : event<"refilled", size, price> {};
+struct ticket : state<"ticket", numbered> {};
+struct false_bill : state<"bill"> {};  // takes the name of another type
+
+enum class heat : std::uint8_t { cold, hot };
+constexpr auto texts(heat) { return one_of("Cold", "Hot"); }
+struct kettle : state<"kettle", status<heat>> {};
+
+result<outcome> decide(const cup&, const pour& c, const given&) { return record_event<poured>(c); }
+result<outcome> decide(const bill&, const charge&, const given&) { return nothing(); }
+result<outcome> decide(const false_bill&, const charge&, const given&) { return nothing(); }
+void evolve(cup& s, const poured& e) { s.size = e.size; }
+void evolve(bill& s, const charged& e) { s.sum = e.sum; }
+void evolve(pot& s, const refilled& e) { s.size = e.size; }  // and forgets the price
+
+/// A system that is right.
+void add_cup(system_builder& b) {
+  b.context<cup>("cup", "cup", "cups").handles<pour>().records<poured>().on_create<pour>().finder("findBySize", &cup::size);
+}
+void add_bill(system_builder& b) { b.context<bill>("bill", "bill", "bills").handles<charge>(); }
+
+struct pages : row_store {
+  value last(std::string_view, const std::vector<scalar>&) override { return {}; }
+  value get(std::uint64_t id) override { return kept.contains(id) ? kept[id] : value{}; }
+  void put(std::uint64_t id, value row) override { kept[id] = std::move(row); }
+  void erase(std::uint64_t id) override { kept.erase(id); }
+  std::uint64_t next_id() override { return kept.size() + 1; }
+  std::map<std::uint64_t, value> kept;
+};
+
+}  // namespace tea_house
+
+using namespace tea_house;
+
+TEST_CASE("declaration: a right system is built, with receivers, finders and types resolved") {
+  system_builder b("teahouse");
+  add_cup(b);
+  add_bill(b);
+  b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size * 2}; });
+  const auto system = std::move(b).build();
+
+  REQUIRE(system.contexts.size() == 2);
+  CHECK(system.contexts[1].index == 1);
+  CHECK(system.contexts[1].bulkhead == "bill");
+  CHECK(system.find_context("bill") == &system.contexts[1]);
+  CHECK(system.find_context("nowhere") == nullptr);
+  CHECK(system.receiver_of(type_of<charge>()) == &system.contexts[1]);
+  CHECK(system.policies.at(0).receiver == 1);
+  CHECK(system.contexts[0].resource->finders.at(0).fields == std::vector<std::size_t>{0});
+  CHECK(system.catalog().at("poured") == &type_of<poured>());
+  CHECK(system.all_types().size() == system.catalog().size());
+
+  const poured e{21};
+  const auto told = system.policies[0].make(&e, {});
+  CHECK(told.as<charge>()->sum == 42);
+}
+
+TEST_CASE("declaration: the erased decide and evolve are the written ones") {
+  system_builder b("teahouse");
+  add_cup(b);
+  const auto system = std::move(b).build();
+  const auto& context = system.contexts[0];
+  cup state;
+  const pour command{3};
+  const auto decided = context.handler_of(type_of<pour>())->decide(&state, &command, {});
+  REQUIRE(decided.ok());
+  context.evolver_of(type_of<poured>())->evolve(&state, decided->events.at(0).data());
+  CHECK(state.size == 3);
+  CHECK(context.handler_of(type_of<charge>()) == nullptr);
+  CHECK(context.evolver_of(type_of<charge>()) == nullptr);
+}
+
+TEST_CASE("declaration: a policy may stay silent, and may name whom it tells") {
+  system_builder b("teahouse");
+  add_cup(b);
+  add_bill(b);
+  b.whenever<poured>()
+      .tell<charge>([](const poured& e, const event_meta& m) { return e.size > 0 ? std::optional(charge{m.number()}) : std::nullopt; })
+      .at([](const poured& e) { return e.size + 100; });
+  const auto system = std::move(b).build();
+  const auto& p = system.policies.at(0);
+  const poured none{0}, some{1};
+  CHECK_FALSE(static_cast<bool>(p.make(&none, {})));
+  CHECK(p.make(&some, {9, 0, {}}).as<charge>()->sum == 9);
+  CHECK(p.to(&some, {}) == 101);
+}
+
+TEST_CASE("declaration: a policy makes its command of the event and of its sender's number, and may be for some events only") {
+  system_builder b("teahouse");
+  add_cup(b);
+  add_bill(b);
+  b.whenever<poured>().when(&poured::size).tell<charge>(number_as<sum>).at(&poured::size);
+  b.whenever<poured>().unless(&poured::size).notify("bill", [](const poured&) { return notification{"the host", "An empty cup"}; });
+  const auto system = std::move(b).build();
+  const poured none{0}, some{3};
+  const auto& p = system.policies.at(0);
+  CHECK_FALSE(static_cast<bool>(p.make(&none, {9, 0, {}})));
+  CHECK(p.make(&some, {9, 0, {}}).as<charge>()->sum == 9);
+  CHECK(p.to(&some, {}) == 3);
+  CHECK(system.notifications.at(0).make(&none, {}).has_value());
+  CHECK_FALSE(system.notifications.at(0).make(&some, {}).has_value());
+}
+
+TEST_CASE("declaration: a view takes in events and its rows change") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.context("window");
+  b.view<bill>("window", "page", "pages").on<poured>([](rows<bill>& all, const poured& e, const event_meta& m) {
+    if (!all.get(m.id)) all.put(m.id, bill{});
+    all.update(m.id, [&](bill& row) { row.sum += e.size; });
+  });
+  const auto system = std::move(b).build();
+  const auto& view = system.views.at(0);
+  CHECK(view.context == 1);
+  CHECK(view.projection_of(type_of<charge>()) == nullptr);
+
+  pages store;
+  const poured e{5};
+  view.projection_of(type_of<poured>())->apply(store, &e, {7, 1, {}});
+  view.projection_of(type_of<poured>())->apply(store, &e, {7, 2, {}});
+  CHECK(store.kept.at(7).as<bill>()->sum == 10);
+}
+
+TEST_CASE("declaration: a finder among statuses that its field does not have") {
+  system_builder b("teahouse");
+  b.context<kettle>("kettle", "kettle", "kettles").finder_among("findByStatus", &kettle::status, {"Cold", "Lukewarm"});
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("names a literal that its field does not have"));
+}
+
+TEST_CASE("declaration: two contexts of one name") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.context("cup");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("two contexts are called 'cup'"));
+}
+
+TEST_CASE("declaration: two collections of one name") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.context<bill>("bill", "bill", "cups").handles<charge>();
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("two collections are called 'cups'"));
+}
+
+TEST_CASE("declaration: a view's collection counts too") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.view<bill>("cup", "page", "cups");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("two collections are called 'cups'"));
+}
+
+TEST_CASE("declaration: a member that is called as the number of its row") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.view<ticket>("cup", "ticket", "tickets");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("a member of 'tickets' is called 'id'"));
+}
+
+TEST_CASE("declaration: two types of one name") {
+  system_builder b("teahouse");
+  add_bill(b);
+  b.context<false_bill>("forged", "forged", "forgeries");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("two types are called 'bill'"));
+}
+
+TEST_CASE("declaration: a command that two contexts handle") {
+  system_builder b("teahouse");
+  add_bill(b);
+  b.context<cup>("cup", "cup", "cups").handles<pour>();
+  b.context<false_bill>("forged", "forged", "forgeries").handles<charge>();
+  CHECK_THROWS_AS(std::move(b).build(), std::logic_error);
+}
+
+TEST_CASE("declaration: a verb for a command that the context does not handle") {
+  system_builder b("teahouse");
+  b.context<cup>("cup", "cup", "cups").on_create<pour>();
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("'cup' offers 'pour' but does not handle it"));
+}
+
+TEST_CASE("declaration: an evolve that loses a field which state and event share") {
+  system_builder b("teahouse");
+  b.context<pot>("pot", "pot", "pots").records<refilled>();
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("the evolve of 'pot' loses 'price' of 'refilled'"));
+}
+
+TEST_CASE("declaration: a policy that tells a command nobody handles") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size}; });
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("nobody handles 'charge', told whenever 'poured'"));
+}
+
+TEST_CASE("declaration: a finder on a member that is not a field") {
+  system_builder b("teahouse");
+  b.context<cup>("cup", "cup", "cups").handles<pour>().finder("findByUnlisted", &cup::unlisted);
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("finder 'findByUnlisted' of 'cups' names a member that is not in the field list"));
+}
+
+TEST_CASE("declaration: a book has what its events add and take on both sides, under the numbers of its left side") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.context<bill>("bill", "bill", "bills").handles<charge>().records<charged>();
+  b.book("bills", "Each cup is charged.")
+      .sums(&size::size)
+      .left("cups", adds<poured>)
+      .right("bills", numbered_by(&sum::sum), takes<charged>(&sum::sum));
+  const auto system = std::move(b).build();
+  const auto& book = system.books.at(0);
+  CHECK(book.context == 0);
+  REQUIRE(book.entries.size() == 2);
+  const poured cup{3};
+  const charged bill{7};
+  CHECK(book.entries[0].amount(&cup) == 3);
+  CHECK_FALSE(book.entries[0].number);
+  CHECK(book.entries[1].amount(&bill) == -7);
+  CHECK(book.entries[1].number(&bill) == 7);
+}
+
+TEST_CASE("declaration: a book that cannot balance is refused") {
+  const auto built_with = [](auto write) {
+    system_builder b("teahouse");
+    add_cup(b);
+    b.context<bill>("bill", "bill", "bills").handles<charge>().records<charged>();
+    write(b);
+    (void)std::move(b).build();
+  };
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("spills", "").left("cups", adds<poured>).right("spills", adds<spilled>); }),
+                    Contains("nobody records 'spilled', which the book 'spills' counts"));
+  CHECK_THROWS_WITH(built_with([](auto& b) {
+                      b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
+                      b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
+                    }),
+                    Contains("two books are called 'cups'"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>, takes<poured>).right("bills", adds<charged>); }),
+                    Contains("the book 'cups' counts 'poured' twice on one side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>); }),
+                    Contains("the book 'cups' needs events on its left and on its right side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").right("cups", adds<poured>); }),
+                    Contains("the book 'cups' needs events on its left and on its right side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("all", adds<poured, charged>).right("bills", adds<charged>); }),
+                    Contains("the left side of the book 'cups' mixes the numbers of several contexts"));
+}
+
+struct quoted {
+  std::int64_t inches = 0;
+  static field_list fields() { return {field<&quoted::inches>("12\"")}; }
+};
+struct ruler : state<"ruler", quoted> {};
+
+TEST_CASE("declaration: a member whose name JSON would have to escape") {
+  system_builder b("teahouse");
+  add_cup(b);
+  b.view<ruler>("cup", "ruler", "rulers");
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("a member of 'ruler' has a quote"));
+}
+
+}  // namespace crema::declaration_test

@@ -1,0 +1,111 @@
+// Records put together from fields, and what comes with them: composing one of others, and the usual ways to decide and to evolve.
+#include <crema/record.hpp>
+
+#include <catch2/catch.hpp>
+#include <string>
+#include <vector>
+
+#include "tests/behaviors/given_when_then.hpp"
+
+namespace crema::facts_test {
+
+namespace {
+
+using namespace crema::testing;
+
+struct table {
+  std::int64_t table = 0;
+  static field_list fields() { return {field<&table::table>("table").at_least(1)}; }
+};
+struct guest {
+  std::string name{};
+  std::optional<std::int64_t> age{};
+  static field_list fields() { return {field<&guest::name>("name"), field<&guest::age>("age")}; }
+};
+struct note {
+  std::string note{};
+  static field_list fields() { return {field<&note::note>("note")}; }
+};
+enum class seat_status { free, taken };
+constexpr auto texts(seat_status) { return one_of("Free", "Taken"); }
+
+using seat_facts = facts<table, guest, status<seat_status>>;
+struct seated : event<"Seated", seat_facts, voided> {};
+struct moved : event<"Moved", table> {};
+struct swept : event<"Swept", note> {};
+struct seat : state<"seat", seat_facts, voided> {};
+struct page : row<"page", hidden<note>, seat_facts> {};
+struct bench : state<"bench", seat_facts> {};
+[[maybe_unused]] void evolve(bench&, const seat_facts&) {}
+[[maybe_unused]] void evolve(bench&, const moved&) {}
+
+const seated ann{4, "Ann", 33, seat_status::taken, false};
+
+std::vector<std::string> names(const field_list& list) {
+  std::vector<std::string> all;
+  for (const auto& f : list) all.push_back(std::string(f.name) + (f.hidden ? " (hidden)" : ""));
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("facts: given parts of one field, of several and of facts, then a record lists their fields in their order") {
+  CHECK(type_of<seated>().name == "Seated");
+  CHECK(names(seated::fields()) == std::vector<std::string>{"table", "name", "age", "status", "voided (hidden)"});
+  CHECK(names(page::fields()) == std::vector<std::string>{"note (hidden)", "table", "name", "age", "status"});
+  CHECK(named<"none">::fields().empty());
+}
+
+TEST_CASE("facts: given a record of parts, when a field is read or set, then it is that part's member") {
+  page p{"by the window", 4, "Ann", 33, seat_status::free};
+  const auto fields = page::fields();
+  CHECK(fields[0].get(&p) == scalar(std::string_view("by the window")));
+  CHECK(fields[2].get(&p) == scalar(std::string_view("Ann")));
+  fields[3].set(&p, {});
+  fields[4].set(&p, std::int64_t{1});
+  CHECK_FALSE(p.age.has_value());
+  CHECK(p.status == seat_status::taken);
+  CHECK(literal_of(p.status) == "Taken");
+}
+
+TEST_CASE("compose: given several that have a field, then the last of them gives it") {
+  const auto e = compose<seated>(ann, table{7}, guest{.name = "Ben"}, table{8});
+  CHECK(same(e, seated{8, "Ben", {}, seat_status::taken, false}));
+  CHECK(same(compose<page>(ann, note{"late"}), page{"late", 4, "Ann", 33, seat_status::taken}));
+}
+
+TEST_CASE("evolve: given an event, then each of its fields that the state has arrives, and the others stay") {
+  seat s;
+  evolve(s, ann);
+  CHECK(same_facts(s, ann));
+  evolve(s, moved{7});
+  CHECK(same(s, seat{7, "Ann", 33, seat_status::taken, false}));
+  const auto folds = [](auto& state, auto event) {
+    return requires { evolve(state, event); };
+  };
+  CHECK(folds(s, moved{}));
+  CHECK_FALSE(folds(s, swept{}));  // what it means has to be written
+}
+
+TEST_CASE("evolve: given one that takes what several events share, then it is not accepted for any of them") {
+  CHECK(evolves_by_a_part<bench, seated>);
+  CHECK_FALSE(evolves_by_a_part<seat, seated>);
+  CHECK_FALSE(evolves_by_a_part<bench, moved>);
+}
+
+TEST_CASE("archived: given a state that can be voided, then it is archived when it is") {
+  CHECK_FALSE(archived(seat{}));
+  CHECK(archived(compose<seat>(seat{}, voided{true})));
+}
+
+TEST_CASE("record_once: given an aggregate, when it comes to a status, then that is recorded the first time only") {
+  const auto s = compose<seat>(ann);
+  given g;
+  CHECK(nothing_came_of(record_once<seated>(s, g, status{seat_status::free})));  // there is no such aggregate
+  g.exists = true;
+  CHECK(nothing_came_of(record_once<seated>(s, g, status{seat_status::taken})));
+  const auto e = only<seated>(record_once<seated>(s, g, status{seat_status::free}, guest{}));
+  CHECK(same(e, seated{4, "", {}, seat_status::free, false}));
+}
+
+}  // namespace crema::facts_test

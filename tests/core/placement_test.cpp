@@ -1,0 +1,76 @@
+#include <crema/placement.hpp>
+
+#include <catch2/catch.hpp>
+#include <set>
+
+#include <crema/system_builder.hpp>
+#include "tests/behaviors/given_when_then.hpp"
+
+namespace crema::placement_test {
+
+namespace {
+
+struct amount {
+  std::int64_t amount = 0;
+  static field_list fields() { return {field<&amount::amount>("amount")}; }
+};
+struct opened : event<"Opened", amount> {};
+struct counted : event<"Counted", amount> {};
+struct till : state<"till", amount> {};
+struct day : state<"day", amount> {};
+struct open_till : command<"open_till", amount> {};
+struct count_day : command<"count_day", amount> {};
+
+result<outcome> decide(const till&, const open_till& c, const given&) { return record_event<opened>(c); }
+result<outcome> decide(const day&, const count_day& c, const given&) { return record_event<counted>(c); }
+
+system_declaration shop(bool is_placed) {
+  system_builder s("shop");
+  s.context<till>("till", "till", "tills").handles<open_till>().records<opened>().asks<count_day>();
+  auto days = s.context<day>("day", "day", "days");
+  days.handles<count_day>().records<counted>().keyed_by<count_day>([](const auto& c) { return std::to_string(c.amount / 10); });
+  if (is_placed) days.placed_by<count_day>([](const auto& c) { return c.amount / 100; });
+  return std::move(s).build();
+}
+
+}  // namespace
+
+TEST_CASE("next_number: 1, 2, 3 with one shard, and each shard deals its own, beginning above 0") {
+  CHECK(next_number(0, {0, 1}) == 1);
+  CHECK(next_number(1, {0, 1}) == 2);
+  std::set<std::uint64_t> all;
+  for (shard_id shard = 0; shard < 3; ++shard) {
+    std::uint64_t last = 0;
+    for (int i = 0; i < 4; ++i) {
+      last = next_number(last, {shard, 3});
+      CHECK(shard_of(last, 3) == shard);
+      all.insert(last);
+    }
+  }
+  CHECK(all == std::set<std::uint64_t>{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12});
+  CHECK(next_number(7, {0, 3}) == 9);  // behind numbers that were dealt when there was one shard
+}
+
+TEST_CASE("home_of: where data lie that were placed by a value never changes") {
+  CHECK(home_of("01033132570") == 13492191777608798485ULL);
+  CHECK(home_of(7) == home_of(std::int64_t{7}));
+  CHECK(home_of(7) != home_of("7"));
+}
+
+TEST_CASE("placement: what is found by a key is placed by what its context says, or else by the key") {
+  const auto days = shop(true).contexts[1], by_key = shop(false).contexts[1];
+  const auto of = [](std::int64_t amount) { return value::of(count_day{amount}); };
+  for (const std::int64_t amount : {100, 110, 190}) CHECK(days.shard_for(0, of(amount), 1000) == days.shard_for(0, of(100), 1000));
+  CHECK(by_key.shard_for(0, of(100), 1000) != by_key.shard_for(0, of(110), 1000));
+  CHECK(shop(true).contexts[0].shard_for(7, value::of(open_till{1}), 5) == 2U);
+  CHECK_FALSE(shop(true).contexts[0].shard_for(0, value::of(open_till{1}), 5));
+}
+
+TEST_CASE("placement: who asks somebody that may live elsewhere is told which line is missing") {
+  CHECK(shop(true).why_not_in_shards().empty());
+  const auto why = shop(false).why_not_in_shards();
+  CHECK(why.find("'till' asks 'day'") != std::string::npos);
+  CHECK(why.find(".placed_by<count_day>(…)") != std::string::npos);
+}
+
+}  // namespace crema::placement_test

@@ -1,0 +1,55 @@
+// A shard whose records are a list, and whose notes become durable when the test says so.
+#pragma once
+
+#include <map>
+
+#include "core/ports/feed_source.hpp"
+
+namespace crema::testing {
+
+struct listed_source final : feed_source {
+  std::vector<record_head> records;
+  std::map<std::string, std::string> durable;
+  std::vector<std::pair<notes, std::function<void(bool)>>> pending;
+  std::uint64_t present_term = 1;
+  bool is_full = false;
+  value event;  ///< what all of them are
+  mutable std::uint64_t visited = 0;
+  mutable std::vector<std::string> decoded;
+
+  bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override {
+    for (const auto& r : records)
+      if (r.sequence >= from && (++visited, !visit(r))) return false;
+    return true;
+  }
+  value decode(std::string_view& encoded) const override {
+    decoded.emplace_back(encoded);
+    return event;
+  }
+  notes read_notes(std::string_view prefix) const override {
+    notes found;
+    for (const auto& [key, bytes] : durable)
+      if (key.starts_with(prefix)) found.emplace_back(key.substr(prefix.size()), bytes);
+    return found;
+  }
+  std::uint64_t term() const override { return present_term; }
+  bool write_notes(std::uint64_t in_term, notes changed, std::function<void(bool)> done) override {
+    if (in_term != present_term || is_full) return false;
+    pending.emplace_back(std::move(changed), std::move(done));
+    return true;
+  }
+
+  void commit() {
+    for (const auto& [changed, done] : std::exchange(pending, {})) {
+      for (const auto& [key, bytes] : changed) bytes.empty() ? void(durable.erase(key)) : void(durable[key] = bytes);
+      done(true);
+    }
+  }
+  /// What was not committed is lost.
+  void begin_term(std::uint64_t next) {
+    present_term = next;
+    for (const auto& lost : std::exchange(pending, {})) lost.second(false);
+  }
+};
+
+}  // namespace crema::testing
