@@ -32,6 +32,8 @@ void put_decimal(wire::writer& out, std::uint64_t tag, decimal d) {
   });
 }
 
+[[gnu::noinline]] void put_nested(wire::writer& out, std::uint64_t tag, const nested& value);
+
 // A non-null default is left out; a nullable field says explicitly that it is set, so null is its default.
 void put_field(wire::writer& out, std::uint64_t tag, bool nullable, const scalar& s) {
   switch (s.index()) {
@@ -50,10 +52,25 @@ void put_field(wire::writer& out, std::uint64_t tag, bool nullable, const scalar
         out.bytes(text);
       }
       break;
+    case 5: put_nested(out, tag, *std::get_if<nested>(&s)); break;
     default: break;  // null
   }
 }
-static_assert(std::is_same_v<scalar, std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view>>);
+
+// Each part is written, also zero and null: an item has no default. Every item of a list has the tag 1.
+void put_nested(wire::writer& out, std::uint64_t tag, const nested& value) {
+  out.varint(tag << 2U | wire_bytes);
+  out.delimited([&] {
+    for (std::size_t i = 0, size = value.size(); i < size; ++i) {
+      const auto part_tag = value.field->kind == field_kind::list ? 1 : i + 1;
+      if (const auto s = value.field_at(i).get(value.holder_at(i)); std::holds_alternative<std::monostate>(s))
+        out.varint(part_tag << 2U | wire_null);
+      else
+        put_field(out, part_tag, true, s);
+    }
+  });
+}
+static_assert(std::is_same_v<scalar, std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>>);
 
 scalar read_scalar(wire::reader& in, std::uint64_t kind) {
   switch (kind) {
@@ -83,6 +100,36 @@ scalar fit(const field_spec& f, const scalar& s) {
     }
   }
   throw decode_error("field '" + std::string(f.name) + "' has another type on disk");
+}
+
+void decode_nested(const field_spec& f, void* object, std::string_view bytes);
+
+void decode_field(const field_spec& f, void* object, const scalar& s) {
+  if (const auto* bytes = std::get_if<std::string_view>(&s); bytes != nullptr && f.has_parts())
+    decode_nested(f, object, *bytes);
+  else
+    f.set(object, fit(f, s));
+}
+
+void decode_record(const field_list& fields, void* object, std::string_view bytes) {
+  for (wire::reader in(bytes); !in.done();) {
+    const auto head = in.varint();
+    const auto s = read_scalar(in, head & 3U);
+    const auto tag = head >> 2U;
+    if (tag == 0) throw decode_error("a field has tag 0");
+    if (tag <= fields.size()) decode_field(fields[static_cast<std::size_t>(tag - 1)], object, s);
+  }
+}
+
+// The declaration bounds the depth, and the bytes bound the number of items. max_items is not checked: it may have been lowered since.
+void decode_nested(const field_spec& f, void* object, std::string_view bytes) {
+  void* const value = f.reset(object);
+  if (f.kind == field_kind::record) return decode_record(f.parts, value, bytes);
+  for (wire::reader in(bytes); !in.done();) {
+    const auto head = in.varint();
+    if (head >> 2U != 1) throw decode_error("field '" + std::string(f.name) + "' is not a list on disk");
+    decode_field(f.parts.front(), f.append(value), read_scalar(in, head & 3U));
+  }
 }
 
 }  // namespace
@@ -182,17 +229,7 @@ value decode_fields(const record_type& type, std::uint16_t version, std::string_
     throw decode_error("'" + std::string(type.name) + "' was written by a newer crema (version " + std::to_string(version) + ", known is " +
                        std::to_string(type.version) + ")");
   auto object = type.make();
-  wire::reader in(bytes);
-  while (!in.done()) {
-    const auto head = in.varint();
-    const auto s = read_scalar(in, head & 3U);
-    const auto tag = head >> 2U;
-    if (tag == 0) throw decode_error("a field has tag 0");
-    if (tag <= type.fields.size()) {
-      const auto& f = type.fields[static_cast<std::size_t>(tag - 1)];
-      f.set(object.get(), fit(f, s));
-    }
-  }
+  decode_record(type.fields, object.get(), bytes);
   if (version < type.version && type.upcast != nullptr) type.upcast(version, object.get());
   return {type, std::move(object)};
 }

@@ -48,6 +48,8 @@ scalar sample_of(const field_spec& f, bool other) {
     case field_kind::text: return std::string_view(other ? "b" : "a");
     case field_kind::literal: return static_cast<std::int64_t>(other ? f.literals.size() - 1 : 0);
     case field_kind::date: return std::int64_t{other ? 20210226 : 20210225};
+    case field_kind::record:
+    case field_kind::list: return {};
     case field_kind::integer:
     case field_kind::time: break;
   }

@@ -107,6 +107,9 @@ std::string wanted(const field_spec& f) {
     case field_kind::time: return "a time, such as \"2021-02-25T04:28:24.716+0000\"";
     case field_kind::date: return "a date, such as \"2021-05-05\"";
     case field_kind::literal: return "one of " + listed(f.literals);
+    case field_kind::record:
+      return f.is_money ? R"(an amount in minor units and its currency, such as {"amount":1250,"currency":"EUR"})" : "an object";
+    case field_kind::list: return "an array";
   }
   return "a value";
 }
@@ -338,6 +341,17 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
   return value(type, std::move(made));
 }
 
+json object_schema(const field_list& fields) {
+  json schema{{"type", "object"}};
+  auto& properties = schema["properties"] = json::object();
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    properties[std::string(f.name)] = json_schema(f);
+    if (f.required) schema["required"].push_back(f.name);
+  }
+  return schema;
+}
+
 }  // namespace
 
 result<json> parse_json(std::string_view text, std::size_t depth_max) {
@@ -367,6 +381,8 @@ result<scalar> from_text(const field_spec& f, std::string_view text) {
     case field_kind::time: return read_time(f, text);
     case field_kind::date: return read_date(f, text);
     case field_kind::literal: return read_literal(f, text);
+    case field_kind::record:
+    case field_kind::list: break;
   }
   return misread(f);
 }
@@ -395,11 +411,14 @@ json json_schema(const field_spec& f) {
     case field_kind::time: schema = {{"type", "string"}, {"examples", json::array({"2021-02-25T04:28:24.716+0000"})}}; break;
     case field_kind::date: schema = {{"type", "string"}, {"format", "date"}}; break;
     case field_kind::literal: schema = {{"type", "string"}, {"enum", f.literals}}; break;
+    case field_kind::record: schema = object_schema(f.parts); break;
+    case field_kind::list: schema = {{"type", "array"}, {"items", json_schema(f.parts.front())}, {"maxItems", f.max_items}}; break;
   }
   const bool is_number = f.kind == field_kind::integer || f.kind == field_kind::decimal;
   if (is_number && f.min != lowest) schema["minimum"] = f.min;
   if (is_number && f.max != highest) schema["maximum"] = f.max;
   if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
+  if (f.min_items > 0) schema["minItems"] = f.min_items;
   if (f.nullable && !f.omittable) {  // of a partial update null is refused, though an absent member stands for "not sent"
     schema["type"] = json::array({schema["type"], "null"});
     if (f.kind == field_kind::literal) schema["enum"].push_back(nullptr);
@@ -409,13 +428,8 @@ json json_schema(const field_spec& f) {
 }
 
 json json_schema(const record_type& type) {
-  json schema{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", type.name}, {"type", "object"}};
-  auto& properties = schema["properties"] = json::object();
-  for (const auto& f : type.fields) {
-    if (f.hidden) continue;
-    properties[std::string(f.name)] = json_schema(f);
-    if (f.required) schema["required"].push_back(f.name);
-  }
+  auto schema = object_schema(type.fields);
+  schema.update({{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", type.name}});
   return schema;
 }
 

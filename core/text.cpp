@@ -9,9 +9,6 @@ namespace crema {
 
 namespace {
 
-// Bounds the square cost of the edit distance.
-constexpr std::size_t nearest_length_max = 64;
-
 // Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::array<std::array<std::size_t, nearest_length_max + 1>, nearest_length_max + 1> d;

@@ -172,6 +172,8 @@ const char* column_type(field_kind k) noexcept {
     case field_kind::boolean: return "boolean";
     case field_kind::time: return "timestamptz";
     case field_kind::date: return "date";
+    case field_kind::record:
+    case field_kind::list: return "jsonb";
     case field_kind::text:
     case field_kind::literal: break;
   }
@@ -210,6 +212,8 @@ scalar scalar_from(const field_spec& f, const std::string& text) {
       return t.ms;
     }
     case field_kind::literal: return std::int64_t{std::find(f.literals.begin(), f.literals.end(), text) - f.literals.begin()};
+    case field_kind::record:
+    case field_kind::list:
     case field_kind::integer:
     case field_kind::date: break;
   }

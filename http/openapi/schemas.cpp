@@ -75,6 +75,8 @@ void accept_other_forms(json& schema, const field_spec& f) {
       schema["pattern"] = f.keep_form.empty() ? no_controls : f.keep_form;
       if (f.keep == nullptr && f.min_length <= 1) add_form(schema, integers_of_length(f.max_length));
       return;
+    case field_kind::record:
+    case field_kind::list:
     case field_kind::time:
     case field_kind::date:
     case field_kind::literal: return;

@@ -10,12 +10,22 @@
 //
 //   compose<ordered>(c, create_time{g.now})                          // product_name and qty of the command c
 //
+// A member is an integer, decimal, bool, enum, std::string, timestamp or calendar_date; a record, which is any struct with fields(), such
+// as facts<…> or money; a std::vector of a member's type; or a std::optional of one of these. A record cannot contain itself.
+//
+//   struct line : facts<product_name, qty> {};
+//   struct lines {
+//     std::vector<line> lines;
+//     static field_list fields() { return {field<&lines::lines>("lines").must().items(1, 20)}; }
+//   };
+//
 // The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
 // Any thread may read both. Names and the order of the fields are on disk: FROZEN, append only.
 #pragma once
 
 #include <algorithm>
 #include <array>
+#include <compare>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -49,21 +59,46 @@ constexpr std::string_view literal_of(Enum e) noexcept {
   return literals_of<Enum>[static_cast<std::size_t>(e)];
 }
 
-enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal };
+enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal, record, list };
 
 /// What a text stands for, where only a library can tell whether it is right (text_formats in declaration.hpp).
 enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
 
+struct field_spec;
+struct money;
+
+/// A view of a record or a list that is a field's value. It lives as long as the object and the field's description.
+/// Part `i` is `field_at(i).get(holder_at(i))`: a field of the record, or an item of the list.
+struct nested {
+  const field_spec* field = nullptr;
+  const void* object = nullptr;  ///< the struct or the std::vector
+
+  std::size_t size() const noexcept;
+  const field_spec& field_at(std::size_t i) const noexcept;
+  const void* holder_at(std::size_t i) const noexcept;
+};
+/// By their parts, in order.
+std::strong_ordering operator<=>(const nested& a, const nested& b);
+bool operator==(const nested& a, const nested& b);
+
 /// One field's value while it is on its way between a struct and the outside. A string_view lives as long as its source.
 /// integer, time (ms), date (yyyymmdd) and literal (index) travel as int64.
-using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view>;
+using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>;
+
+namespace detail {
+struct vector_traits {
+  std::size_t (*size)(const void* list);
+  const void* (*at)(const void* list, std::size_t i);
+  void* (*append)(void* list);
+};
+}  // namespace detail
 
 struct field_spec {
   // What a codec reads comes first, so that it shares a cache line.
   std::string_view name;
   std::size_t offset = 0;  ///< of the member in the object, in bytes
-  scalar (*read)(const void* member) = nullptr;
-  void (*write)(void* member, const scalar& value) = nullptr;
+  scalar (*read)(const field_spec&, const void* member) = nullptr;
+  void (*write)(const field_spec&, void* member, const scalar& value) = nullptr;
   field_kind kind = field_kind::integer;
   text_format format = text_format::any;
   bool nullable = false;   ///< null is a value (std::optional member)
@@ -71,6 +106,7 @@ struct field_spec {
   bool hidden = false;     ///< kept, never answered
   bool omittable = false;  ///< of a partial update: left out means unchanged, so null is refused
   bool personal = false;   ///< goes when its person is forgotten (crema restore --forget)
+  bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
@@ -84,23 +120,44 @@ struct field_spec {
   std::string_view keep_form;                                           ///< texts that are kept, as a regular expression of JSON Schema
   std::string_view example;                                             ///< as JSON text: shown in schemas, and a good body is made of them
 
-  scalar get(const void* object) const { return read(static_cast<const std::byte*>(object) + offset); }
-  /// The scalar's alternative matches `kind`; monostate only if nullable.
-  void set(void* object, const scalar& value) const { write(static_cast<std::byte*>(object) + offset, value); }
+  /// record: its fields. list: one, which describes each item; it has the list's name, and its object is the item itself.
+  std::vector<field_spec> parts;
+  std::size_t min_items = 0;
+  std::size_t max_items = 0;  ///< 0: not declared, which system_declaration::check() refuses
+  void* (*renew)(void* member) = nullptr;
+  const detail::vector_traits* vector = nullptr;
 
-  field_spec&& at_least(std::int64_t v) && { return with(min, v); }
-  field_spec&& at_most(std::int64_t v) && { return with(max, v); }
-  field_spec&& length(std::size_t shortest, std::size_t longest) && { return with(min_length, shortest).with(max_length, longest); }
+  /// Whether it is a record or a list. Its value is then `nested`, or null.
+  bool has_parts() const noexcept { return kind >= field_kind::record; }
+  scalar get(const void* object) const { return read(*this, static_cast<const std::byte*>(object) + offset); }
+  /// The scalar's alternative matches `kind`; monostate only if nullable. A nested value is copied; it is not a view of `object`.
+  void set(void* object, const scalar& value) const { write(*this, static_cast<std::byte*>(object) + offset, value); }
+  /// Makes the member a record with its defaults, or an empty list. Returns that record, for set() of the parts, or the list, for append().
+  void* reset(void* object) const { return renew(static_cast<std::byte*>(object) + offset); }
+  /// Adds an item with its defaults. Returns it, for set() of parts[0]; the pointer is valid until the next item is added.
+  void* append(void* list) const { return vector->append(list); }
+  /// Sets a flag of this field and of all that it contains.
+  void mark(bool field_spec::*flag) noexcept;
+
+  /// The bounds of a list's length; every list needs them. For a list of lists, call it once for each, from the outside in.
+  /// Throws std::logic_error where no list is left to bound.
+  field_spec&& items(std::size_t fewest, std::size_t most) &&;
+  // On a list, at_least, at_most, length, is_a and kept_as apply to each item. On money, at_least and at_most apply to the amount.
+  field_spec&& at_least(std::int64_t v) && { return with(limited().min, v); }
+  field_spec&& at_most(std::int64_t v) && { return with(limited().max, v); }
+  field_spec&& length(std::size_t shortest, std::size_t longest) && {
+    return with(limited().min_length, shortest).with(limited().max_length, longest);
+  }
   field_spec&& must() && { return with(required, true); }
-  field_spec&& hide() && { return with(hidden, true); }
-  field_spec&& is_personal() && { return with(personal, true); }
-  field_spec&& is_a(text_format f) && { return with(format, f); }
+  field_spec&& hide() && { return marked(&field_spec::hidden); }
+  field_spec&& is_personal() && { return marked(&field_spec::personal); }
+  field_spec&& is_a(text_format f) && { return with(limited().format, f); }
   field_spec&& may_be_left_out() && { return with(omittable, true); }
   field_spec&& such_as(std::string_view json_text) && { return with(example, json_text); }
   field_spec&& means(std::string_view text) && { return with(meaning, text); }
   /// For what must not get in as it was sent: a card number is cut to what may be seen before anything else has it.
   field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
-    return with(keep, f).with(keep_rule, rule).with(keep_form, form);
+    return with(limited().keep, f).with(limited().keep_rule, rule).with(limited().keep_form, form);
   }
   field_spec&& alias(std::string_view other) && {
     aliases.push_back(other);
@@ -108,6 +165,11 @@ struct field_spec {
   }
 
  private:
+  field_spec& limited();
+  field_spec&& marked(bool field_spec::*flag) {
+    mark(flag);
+    return std::move(*this);
+  }
   template <class T>
   field_spec&& with(T& member, T v) {
     member = v;
@@ -126,10 +188,47 @@ template <class T>
 inline constexpr bool is_optional<std::optional<T>> = true;
 
 template <class T>
+inline constexpr bool is_vector = false;
+template <class T>
+inline constexpr bool is_vector<std::vector<T>> = true;
+
+template <class T>
+concept has_fields = requires {
+  T::fields();
+};
+
+template <class T>
+inline constexpr bool is_nested = is_vector<T> || has_fields<T>;
+template <class T>
+inline constexpr bool is_nested<std::optional<T>> = is_nested<T>;
+
+template <class List>
+inline constexpr vector_traits traits_of_vector{
+    [](const void* list) { return static_cast<const List*>(list)->size(); },
+    [](const void* list, std::size_t i) -> const void* { return static_cast<const List*>(list)->data() + i; },
+    [](void* list) -> void* { return &static_cast<List*>(list)->emplace_back(); }};
+
+/// Calls `fields`. Throws std::logic_error where that leads to a call of `fields` again.
+field_list fields_of_nested(field_list (*fields)(), std::string_view name);
+void copy_nested(const field_spec& f, void* member, const nested& from);
+
+template <class T>
+field_spec describe(std::string_view name);
+
+template <class T>
 void describe_type(field_spec& spec) {
   if constexpr (is_optional<T>) {
     spec.nullable = true;
     describe_type<typename T::value_type>(spec);
+  } else if constexpr (is_vector<T>) {
+    static_assert(!std::is_same_v<T, std::vector<bool>>, "std::vector<bool> packs its items: use a list of an enum, or of records");
+    spec.kind = field_kind::list;
+    spec.vector = &traits_of_vector<T>;
+    spec.parts.push_back(describe<typename T::value_type>(spec.name));
+  } else if constexpr (has_fields<T>) {
+    spec.kind = field_kind::record;
+    spec.is_money = std::is_same_v<T, money>;
+    spec.parts = fields_of_nested(&T::fields, spec.name);
   } else if constexpr (std::is_same_v<T, bool>) {
     spec.kind = field_kind::boolean;
   } else if constexpr (std::is_enum_v<T>) {
@@ -147,16 +246,19 @@ void describe_type(field_spec& spec) {
     spec.kind = field_kind::time;
   } else {
     static_assert(std::is_same_v<T, calendar_date>,
-                  "a field is an integer, decimal, bool, enum, std::string, timestamp, calendar_date or an optional of one");
+                  "a field is an integer, decimal, bool, enum, std::string, timestamp, calendar_date, a struct with fields(), "
+                  "or a std::vector or std::optional of one");
     spec.kind = field_kind::date;
   }
 }
 
 template <class T>
-scalar read_member(const void* member) {
+scalar read_member([[maybe_unused]] const field_spec& f, const void* member) {
   const auto& v = *static_cast<const T*>(member);
   if constexpr (is_optional<T>)
-    return v ? read_member<typename T::value_type>(&*v) : scalar{};
+    return v ? read_member<typename T::value_type>(f, &*v) : scalar{};
+  else if constexpr (is_nested<T>)
+    return nested{&f, member};
   else if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, decimal>)
     return v;
   else if constexpr (std::is_same_v<T, std::string>)
@@ -186,8 +288,33 @@ T from_scalar(const scalar& s) {
 }
 
 template <class T>
-void write_member(void* member, const scalar& s) {
-  *static_cast<T*>(member) = from_scalar<T>(s);
+void write_member([[maybe_unused]] const field_spec& f, void* member, const scalar& s) {
+  if constexpr (!is_nested<T>)
+    *static_cast<T*>(member) = from_scalar<T>(s);
+  else if (const auto* const from = std::get_if<nested>(&s))
+    copy_nested(f, member, *from);
+  else
+    *static_cast<T*>(member) = T();
+}
+
+template <class T>
+void* renew_member(void* member) {
+  auto& v = *static_cast<T*>(member);
+  if constexpr (is_optional<T>)
+    return &v.emplace();
+  else
+    return &(v = T());
+}
+
+template <class T>
+field_spec describe(std::string_view name) {
+  field_spec spec;
+  spec.name = name;
+  spec.read = &read_member<T>;
+  spec.write = &write_member<T>;
+  if constexpr (is_nested<T>) spec.renew = &renew_member<T>;
+  describe_type<T>(spec);
+  return spec;
 }
 
 /// How far a part lies behind the beginning of its object. (offsetof knows no base classes.)
@@ -198,12 +325,8 @@ inline std::size_t offset_in(const void* object, const void* part) noexcept {
 template <class Object, class T>
 field_spec describe_member(std::string_view name, T Object::*member) {
   const Object probe{};
-  field_spec spec;
-  spec.name = name;
+  auto spec = describe<T>(name);
   spec.offset = offset_in(&probe, &(probe.*member));
-  spec.read = &read_member<T>;
-  spec.write = &write_member<T>;
-  describe_type<T>(spec);
   return spec;
 }
 
@@ -376,7 +499,7 @@ struct hidden : Field {
 
   static field_list fields() {
     auto all = Field::fields();
-    for (auto& f : all) f.hidden = true;
+    for (auto& f : all) f.mark(&field_spec::hidden);
     return all;
   }
 };

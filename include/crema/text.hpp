@@ -17,5 +17,6 @@ inline constexpr std::size_t in_quotes_bytes_max = 64;
 
 /// The known name nearest to `name` (small edit distance), or empty: for "did you mean".
 std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known);
+inline constexpr std::size_t nearest_length_max = 64;  ///< longer names get no suggestion: the cost is their square
 
 }  // namespace crema

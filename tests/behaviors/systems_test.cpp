@@ -37,6 +37,8 @@ std::vector<scalar> samples(const field_spec& f, std::set<std::string>& texts) {
       for (const auto v : {0_dec, 0.1_dec, 1000_dec, -2.5_dec, decimal{f.max}})
         if (v >= decimal{f.min} && v <= decimal{f.max}) some.emplace_back(v);
       break;
+    case field_kind::record:
+    case field_kind::list: break;
     case field_kind::boolean: some = {false, true}; break;
     case field_kind::literal:
       for (std::size_t i = 0; i < f.literals.size(); ++i) some.emplace_back(static_cast<std::int64_t>(i));

@@ -1,0 +1,94 @@
+#include <crema/money.hpp>
+
+#include <stdexcept>
+
+#include "core/currency_codes.hpp"
+
+namespace crema {
+
+namespace {
+
+bool has_code(std::string_view code, std::string_view codes) noexcept {
+  for (std::size_t at = 0; at < codes.size(); at += 4)
+    if (codes.substr(at, 3) == code) return true;
+  return false;
+}
+
+// The currency of a result of both.
+result<std::string> common_currency(const money& a, const money& b) {
+  if (a.currency == b.currency || b == money{}) return a.currency;
+  if (a == money{}) return b.currency;
+  return rejection::invalid({}, "Amounts in " + a.currency + " and in " + b.currency + " cannot be combined; use one currency.");
+}
+
+rejection amount_overflow() { return rejection::invalid({}, "An amount of money does not fit in 64 bits; use a smaller one."); }
+
+template <class T>
+T or_domain_error(result<T> r) {
+  if (!r) throw std::domain_error(r.why().detail);
+  return std::move(*r);
+}
+
+}  // namespace
+
+field_list money::fields() {
+  const auto known = [](std::string_view code) { return is_currency_code(code) ? std::optional(std::string(code)) : std::nullopt; };
+  return {field<&money::amount>("amount").must().means("In minor units of the currency: 1250 is 12.50 EUR.").such_as("1250"),
+          field<&money::currency>("currency")
+              .must()
+              .length(3, 3)
+              .is_a(text_format::currency)
+              .kept_as(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", "^[A-Z]{3}$")
+              .such_as("\"EUR\"")};
+}
+
+bool is_currency_code(std::string_view code) noexcept { return has_code(code, currency_codes); }
+
+int minor_digits(std::string_view currency) noexcept {
+  if (has_code(currency, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF XXX")) return 0;
+  return has_code(currency, "BHD IQD JOD KWD LYD OMR TND") ? 3 : 2;
+}
+
+std::string to_text(const money& m) {
+  auto text = std::to_string(m.amount);
+  const std::size_t sign = m.amount < 0 ? 1 : 0;
+  if (const auto digits = static_cast<std::size_t>(minor_digits(m.currency)); digits > 0) {
+    if (text.size() - sign <= digits) text.insert(sign, digits + 1 + sign - text.size(), '0');
+    text.insert(text.size() - digits, 1, '.');
+  }
+  return text + " " + m.currency;
+}
+
+result<money> add(const money& a, const money& b) {
+  auto currency = common_currency(a, b);
+  if (!currency) return currency.why();
+  money sum{0, std::move(*currency)};
+  if (__builtin_add_overflow(a.amount, b.amount, &sum.amount)) return amount_overflow();
+  return sum;
+}
+
+result<money> subtract(const money& a, const money& b) {
+  auto currency = common_currency(a, b);
+  if (!currency) return currency.why();
+  money difference{0, std::move(*currency)};
+  if (__builtin_sub_overflow(a.amount, b.amount, &difference.amount)) return amount_overflow();
+  return difference;
+}
+
+result<money> multiply(const money& a, std::int64_t times) {
+  money product{0, a.currency};
+  if (__builtin_mul_overflow(a.amount, times, &product.amount)) return amount_overflow();
+  return product;
+}
+
+money operator+(const money& a, const money& b) { return or_domain_error(add(a, b)); }
+money operator-(const money& a, const money& b) { return or_domain_error(subtract(a, b)); }
+money operator-(const money& a) { return a * -1; }
+money operator*(const money& a, std::int64_t times) { return or_domain_error(multiply(a, times)); }
+
+std::weak_ordering operator<=>(const money& a, const money& b) {
+  or_domain_error(common_currency(a, b));
+  return a.amount <=> b.amount;
+}
+
+}  // namespace crema
