@@ -45,6 +45,8 @@ crema_library(http/openapi LINKS http)
 crema_library(http LINKS base_process feed http_openapi core http_identity base_telemetry base_tls PRIVATE_LINKS Boost::url xxhash::xxhash ZLIB::ZLIB zstd::zstd)
 crema_library(app/commands LINKS behaviors app_cli feed_kafka actors cluster_host http app_outbound base_process)
 
+add_subdirectory(testkit)
+
 crema_pages()
 
 add_executable(crema app/main.cpp)

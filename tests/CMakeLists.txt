@@ -15,10 +15,6 @@ add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directo
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
-# A disk that can fail. Objects, so that who links it has its file calls before the C library's whether or not a symbol is asked for.
-add_library(faulty_disk OBJECT support/faulty_disk.cpp support/disk_model.cpp support/file_calls.cpp)
-target_link_libraries(faulty_disk PRIVATE crema_flags)
-
 # What ./test.sh builds; with --all, it builds everything.
 add_custom_target(everyday_tests DEPENDS crema)
 
@@ -72,7 +68,7 @@ crema_tests(cluster LINKS simulated_cluster cluster_door cluster_host faulty_dis
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
 crema_tests(app/outbound LINKS app_outbound Boost::headers OpenSSL::SSL)
 
-# The simulator: its parts as a library, so that its own tests use them too.
+# What Crema's own simulations add to the test kit: the systems' stories, and shards.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/sim/*.cpp)
 list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 file(GLOB stories_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/story.cpp)
@@ -86,7 +82,7 @@ list(JOIN stories ", " stories)
 configure_file(sim/stories.cpp.in stories.cpp @ONLY)
 add_library(simulation STATIC ${sources} ${stories_of_systems} ${CMAKE_CURRENT_BINARY_DIR}/stories.cpp)
 crema_compile_together(simulation 0 common_headers)
-target_link_libraries(simulation PUBLIC behaviors actors http storage cluster cluster_door cluster_host PRIVATE xxhash::xxhash)
+target_link_libraries(simulation PUBLIC behaviors testkit PRIVATE xxhash::xxhash)
 add_executable(crema-sim ${CMAKE_SOURCE_DIR}/tests/sim/main.cpp)
 target_compile_options(crema-sim PRIVATE -O0)
 target_link_libraries(crema-sim PRIVATE crema_flags simulation faulty_disk CLI11::CLI11)

@@ -84,6 +84,10 @@ RULES = {
     # What main.cpp runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
+    # Puts nodes together as app/ does, for tests. It knows no system and no test framework.
+    "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    # A test of pure rules links no node.
+    "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
 }
 FREE = ("tests", "bench")
 
@@ -195,6 +199,10 @@ class Canaries(unittest.TestCase):
             ("base/tls/certificates.cpp", '"storage/store.hpp"'),
             ("app/commands/served_system.cpp", '"behaviors/cafeteria/cafeteria.hpp"'),
             ("http/server.cpp", '"feed/kafka/listener.hpp"'),
+            ("testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
+            ("testkit/sim/people.cpp", '"tests/support/hand_clock.hpp"'),
+            ("testkit/rules/expect.cpp", '"actors/node.hpp"'),
+            ("actors/node.cpp", '"testkit/chance.hpp"'),
             ("storage/memory/store.cpp", "<lmdb.h>"),
             ("storage/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/memory/store.cpp", '"storage/lmdb/store.hpp"'),

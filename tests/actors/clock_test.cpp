@@ -5,7 +5,7 @@
 
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/support/virtual_node.hpp"
+#include "testkit/virtual_node.hpp"
 
 namespace crema::actors::clock_test {
 

@@ -6,7 +6,7 @@
 #include <random>
 
 #include "tests/actors/scenarios.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::random_schedule_test {
 

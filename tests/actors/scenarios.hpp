@@ -15,7 +15,7 @@
 #include "behaviors/rewards/wallet.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/chance.hpp"
 
 namespace crema::testing {
 

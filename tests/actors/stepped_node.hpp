@@ -9,7 +9,7 @@
 
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/memory/memory_store.hpp"
-#include "tests/support/virtual_node.hpp"
+#include "testkit/virtual_node.hpp"
 
 namespace crema::testing {
 

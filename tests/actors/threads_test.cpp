@@ -20,7 +20,7 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
 #include "tests/behaviors/board.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::threads_test {
 

@@ -35,7 +35,7 @@
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "tests/behaviors/given_when_then.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/chance.hpp"
 
 namespace crema::testing {
 

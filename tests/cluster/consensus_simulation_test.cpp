@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/cluster/simulated_shard.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::consensus_simulation_test {
 

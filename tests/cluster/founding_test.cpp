@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <optional>
 
-#include "tests/support/chance.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::cluster::founding_test {
 

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/cluster/small_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::cluster::membership_test {
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/cluster/simulated_replicas.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::replica_simulation_test {
 

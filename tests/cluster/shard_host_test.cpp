@@ -24,8 +24,8 @@
 #include "tests/cluster/links/linked_node.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/http/fake_front_door.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/chance.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_host_test {

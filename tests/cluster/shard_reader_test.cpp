@@ -10,8 +10,8 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/http/fake_front_door.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/chance.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_reader_test {

@@ -17,9 +17,9 @@
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
 #include "tests/cluster/small_store.hpp"
-#include "tests/support/chance.hpp"
-#include "tests/support/scratch_disk.hpp"
-#include "tests/support/simulated_network.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/simulated_network.hpp"
 
 namespace crema::testing {
 

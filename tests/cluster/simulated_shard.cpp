@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "cluster/consensus.hpp"
-#include "tests/support/chance.hpp"
-#include "tests/support/simulated_network.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/simulated_network.hpp"
 
 namespace crema::testing {
 

@@ -6,7 +6,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/codec.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/chance.hpp"
 
 namespace crema::book_sums_test {
 

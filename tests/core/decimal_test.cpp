@@ -4,7 +4,7 @@
 #include <string>
 
 #include <crema/decimal.hpp>
-#include "tests/support/chance.hpp"
+#include "testkit/chance.hpp"
 
 namespace crema::decimal_test {
 

@@ -5,8 +5,8 @@
 #include <catch2/catch.hpp>
 
 #include "tests/feed/listed_source.hpp"
-#include "tests/support/chance.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::shard_index_test {
 

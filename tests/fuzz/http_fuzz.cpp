@@ -6,7 +6,7 @@
 #include "http/message/representation.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_front_door.hpp"
-#include "tests/sim/transport.hpp"
+#include "testkit/sim/transport.hpp"
 #include "tests/support/hand_clock.hpp"
 
 using namespace crema;

@@ -5,7 +5,7 @@
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/tokens.hpp"
 #include "tests/fuzz/require.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 using namespace crema;
 

@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "tests/sim/shards.hpp"
-#include "tests/sim/shrink.hpp"
+#include "testkit/sim/shrink.hpp"
 
 namespace crema::sim {
 

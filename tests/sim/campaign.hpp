@@ -6,7 +6,7 @@
 #include <ostream>
 #include <string>
 
-#include "tests/sim/simulation.hpp"
+#include "testkit/sim/simulation.hpp"
 
 namespace crema::sim {
 

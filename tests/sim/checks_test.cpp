@@ -1,5 +1,5 @@
 // Each check can fail: it is shown a made-up end of a run that breaks its rule, and says so.
-#include "tests/sim/checks.hpp"
+#include "testkit/sim/checks.hpp"
 
 #include <catch2/catch.hpp>
 

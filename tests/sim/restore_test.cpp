@@ -13,10 +13,10 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/sim/sites/node_steps.hpp"
-#include "tests/sim/story.hpp"
-#include "tests/sim/transport.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/story.hpp"
+#include "testkit/sim/transport.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::sim::restore_test {
 

@@ -13,12 +13,12 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "tests/sim/canary.hpp"
-#include "tests/sim/checks.hpp"
+#include "testkit/sim/canary.hpp"
+#include "testkit/sim/checks.hpp"
 #include "tests/sim/shard_nodes.hpp"
-#include "tests/sim/sites/node_steps.hpp"
-#include "tests/support/chance.hpp"
-#include "tests/support/virtual_node.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/virtual_node.hpp"
 
 namespace crema::sim {
 

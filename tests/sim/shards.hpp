@@ -12,7 +12,7 @@
 #include <string>
 
 #include <crema/placement.hpp>
-#include "tests/sim/findings.hpp"
+#include "testkit/sim/findings.hpp"
 
 namespace crema::sim {
 

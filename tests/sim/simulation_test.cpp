@@ -4,7 +4,7 @@
 
 #include "storage/tables/layout.hpp"
 #include "tests/sim/campaign.hpp"
-#include "tests/sim/shrink.hpp"
+#include "testkit/sim/shrink.hpp"
 
 namespace crema::sim::simulation_test {
 

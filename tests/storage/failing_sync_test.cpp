@@ -4,8 +4,8 @@
 #include <cerrno>
 
 #include "storage/lmdb/lmdb_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::storage::failing_sync_test {
 

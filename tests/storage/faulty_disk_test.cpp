@@ -1,5 +1,5 @@
 // The disk that other tests are run on: what it keeps, loses and refuses, and that it finds who does not sync.
-#include "tests/support/faulty_disk.hpp"
+#include "testkit/disk/faulty_disk.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -20,7 +20,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/scratch_disk.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::faulty_disk_test {
 

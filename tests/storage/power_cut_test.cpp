@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "storage/node_store.hpp"
-#include "tests/support/scratch_disk.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::storage::power_cut_test {
 

@@ -12,7 +12,7 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/packed/packed_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::store_contract_test {
 

@@ -7,7 +7,7 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
-#include "tests/sim/story.hpp"
+#include "testkit/sim/story.hpp"
 
 namespace crema::breakfast {
 

@@ -7,7 +7,7 @@
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
-#include "tests/sim/story.hpp"
+#include "testkit/sim/story.hpp"
 
 namespace crema::cafeteria {
 

@@ -9,7 +9,7 @@
 #include "behaviors/hotel/mypage.hpp"
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
-#include "tests/sim/story.hpp"
+#include "testkit/sim/story.hpp"
 
 namespace crema::hotel {
 

@@ -5,7 +5,7 @@
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"
 #include "behaviors/preorder/reservation.hpp"
-#include "tests/sim/story.hpp"
+#include "testkit/sim/story.hpp"
 
 namespace crema::preorder {
 

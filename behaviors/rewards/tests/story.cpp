@@ -6,7 +6,7 @@
 #include "behaviors/rewards/mypage.hpp"
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/wallet.hpp"
-#include "tests/sim/story.hpp"
+#include "testkit/sim/story.hpp"
 
 namespace crema::rewards {
 

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "http/identity/development_tokens.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::identity::tokens_test {
 

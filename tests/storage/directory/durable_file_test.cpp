@@ -11,8 +11,8 @@
 #include <string>
 
 #include "storage/store.hpp"
-#include "tests/support/scratch_disk.hpp"
-#include "tests/support/seeds.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::storage::durable_file_test {
 

@@ -14,8 +14,8 @@
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/lmdb_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::storage::whole_data_test {
 

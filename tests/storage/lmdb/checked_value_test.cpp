@@ -8,7 +8,7 @@
 
 #include "storage/lmdb/lmdb_store.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::checked_value_test {
 

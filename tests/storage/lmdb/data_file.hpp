@@ -10,8 +10,8 @@
 #include "storage/lmdb/lmdb_store.hpp"
 #include "storage/packed/packed_store.hpp"
 #include "tests/storage/small_system.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/chance.hpp"
 
 namespace small {
 

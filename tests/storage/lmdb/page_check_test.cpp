@@ -14,8 +14,8 @@
 #include "storage/packed/packed_store.hpp"
 #include "tests/storage/lmdb/data_file.hpp"
 #include "tests/storage/small_system.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/chance.hpp"
 
 namespace crema::page_check_test {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "storage/lmdb/lmdb_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/small_disk.hpp"
 
 namespace crema::storage::preallocation_test {

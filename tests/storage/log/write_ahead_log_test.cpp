@@ -15,8 +15,8 @@
 
 #include "storage/log/segment.hpp"
 #include "storage/store.hpp"
-#include "tests/storage/temporary_directory.hpp"
-#include "tests/support/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::storage::write_ahead_log_test {
 

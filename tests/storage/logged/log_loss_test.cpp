@@ -14,7 +14,7 @@
 #include "storage/logged/logged_store.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::log_loss_test {
 

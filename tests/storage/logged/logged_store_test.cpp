@@ -22,9 +22,9 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/damaged_store.hpp"
-#include "tests/support/scratch_disk.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "tests/support/small_disk.hpp"
 
 namespace crema::storage::logged_store_test {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "storage/node_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::state_copy_test {
 

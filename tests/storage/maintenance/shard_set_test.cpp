@@ -6,7 +6,7 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/storage/small_system.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::shard_set_test {
 

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "storage/lmdb/lmdb_store.hpp"
-#include "tests/storage/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::older_format_test {
 

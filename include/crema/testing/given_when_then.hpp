@@ -1,0 +1,223 @@
+// Tests of pure rules, without a node: given these events, when this command, then those events.
+//
+//   history<order>().when(place).then(placed);
+//   history<order>::of(placed).when(place).then_rejected(rejection_kind::conflict);
+//
+// told_by() does the same for policies, and projection<Row> for views. A check that fails throws a `failure` (expect.hpp).
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/testing/expect.hpp>
+
+namespace crema::testing {
+
+/// `given::now` and `given::id`, unless a test says otherwise. The number is not 1, so that it is not mistaken for a count.
+inline constexpr timestamp default_time{1614227304716};  // 2021-02-25T04:28:24.716Z
+inline constexpr std::uint64_t default_number = 11;
+
+/// The system's own settings at their declared defaults.
+system_settings defaults_of(const system_declaration& system);
+
+/// What `decide` returned. Each check throws a failure that shows the whole decision.
+class [[nodiscard]] decision : public result<outcome> {
+ public:
+  decision(result<outcome> decided) : result<outcome>(std::move(decided)) {}  // NOLINT(google-explicit-constructor)
+
+  /// It records exactly these events, in this order. Timers and the answer are checked by the two calls that may follow.
+  const decision& then(const any_record& event, call_site where = call_site()) const;
+  const decision& then(std::initializer_list<any_record> events, call_site where = call_site()) const;
+  /// One of its timers sends this command after this delay.
+  const decision& and_after(std::chrono::milliseconds delay, const any_record& command, call_site where = call_site()) const;
+  /// An aggregate that asked gets this reply.
+  const decision& and_answers(const any_record& reply, call_site where = call_site()) const;
+
+  /// It succeeds, and records no event, sets no timer and asks nobody.
+  const decision& then_nothing(call_site where = call_site()) const;
+  /// It is rejected in this way, with a sentence for the caller. A `field` that is not empty must be the field at fault.
+  void then_rejected(rejection_kind kind, std::string_view field = {}, call_site where = call_site()) const;
+  /// One of its asks has this command, and this undo. Without an undo, the ask must have none.
+  const decision& then_asks(const any_record& command, const any_record& undo = value(), call_site where = call_site()) const;
+};
+
+/// The outcome or the rejection, one line for each event, ask and timer.
+std::string to_string(const result<outcome>& decided);
+
+namespace detail {
+
+value only_event(const result<outcome>& decided, call_site where);
+
+/// All that goes into `given`.
+struct circumstances {
+  circumstances();
+  circumstances(const circumstances&);
+  circumstances& operator=(const circumstances&);
+  ~circumstances();
+
+  timestamp now = default_time;
+  std::uint64_t id = default_number;
+  bool exists = false;
+  std::string currency;
+  system_settings settings;
+  std::vector<value> replies, references;
+  std::vector<std::pair<std::string, std::chrono::milliseconds>> zones;
+
+  decision run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state, const void* command) const;
+};
+
+}  // namespace detail
+
+/// For a test that looks at single fields: the one event of a decision that sets no timer.
+template <record Event>
+Event only(const result<outcome>& decided, call_site where = call_site()) {
+  return as<Event>(detail::only_event(decided, where), where);
+}
+/// Likewise, the one ask of a decision.
+ask_request asked(const result<outcome>& decided, call_site where = call_site());
+/// Likewise, the answer of a decision that changes nothing.
+template <record Reply>
+Reply only_answer(const decision& decided, call_site where = call_site()) {
+  return as<Reply>(decided.then_nothing(where)->answer, where);
+}
+
+/// An aggregate with its past, and the circumstances of its next decision. Each call but take() returns a changed copy, so tests can share
+/// one history.
+template <record State>
+class history {
+ public:
+  /// The fold of the events.
+  State state{};
+
+  template <record... Event>
+  static history of(const Event&... events) {
+    history h;
+    (h.take(events), ...);
+    return h;
+  }
+  /// Folds one more event into this history.
+  template <record Event>
+  void take(const Event& e) {
+    evolve(state, e);
+    given_.exists = true;
+    if constexpr (requires { archived(state); }) given_.exists = !archived(state);
+  }
+  template <record Event>
+  history followed_by(const Event& e) const {
+    return changed([&](history& h) { h.take(e); });
+  }
+  /// `given::exists`: it has an event, and is not archived.
+  bool exists() const noexcept { return given_.exists; }
+
+  /// A partner that was asked has replied. Give the replies in the order of the asks.
+  history with(const any_record& reply) const {
+    return changed([&](history& h) { h.given_.replies.push_back(reply); });
+  }
+  /// One more aggregate for `given::all` and `given::any`. Those of a type are numbered from 1.
+  history beside(const any_record& other) const {
+    return changed([&](history& h) { h.given_.references.push_back(other); });
+  }
+  /// All of the system's settings, as in `under(defaults_of(tickets()))`. Without this or where(), there are none.
+  history under(const system_settings& all) const {
+    return changed([&](history& h) { h.given_.settings = all; });
+  }
+  history where(const std::string& setting, const setting_value& is) const {
+    return changed([&](history& h) { h.given_.settings[setting] = is; });
+  }
+  history at(timestamp now) const {
+    return changed([&](history& h) { h.given_.now = now; });
+  }
+  history numbered(std::uint64_t id) const {
+    return changed([&](history& h) { h.given_.id = id; });
+  }
+  /// `given::currency`; by default there is none.
+  history in_currency(const std::string& code) const {
+    return changed([&](history& h) { h.given_.currency = code; });
+  }
+  /// How far `given::local_in(zone)` is ahead of UTC. Without a zone: `given::local`, which is UTC by default.
+  history ahead_of_utc(std::chrono::milliseconds by, const std::string& zone = {}) const {
+    return changed([&](history& h) { h.given_.zones.emplace_back(zone, by); });
+  }
+
+  /// Calls `decide`. The history stays as it is.
+  template <record Command>
+  decision when(const Command& command) const {
+    const auto rule = [](const void* s, const void* c, const given& g) -> result<outcome> {
+      return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
+    };
+    return given_.run(rule, &state, &command);
+  }
+
+ private:
+  template <class Change>
+  history changed(Change change) const {
+    auto copy = *this;
+    change(copy);
+    return copy;
+  }
+
+  detail::circumstances given_;
+};
+
+/// A command that a policy sends.
+struct told {
+  value command;
+  std::uint16_t receiver = 0;       ///< the position of its context in `system_declaration::contexts`
+  std::optional<std::uint64_t> to;  ///< the receiver's number, if the policy names one
+  std::string key;                  ///< the receiver's key, if its context is keyed
+};
+
+/// What the system's policies send when the aggregate with this number records the event, in the order of the declaration.
+std::vector<told> told_by(const system_declaration& system, const any_record& event, std::uint64_t id = default_number);
+/// The names of those commands.
+std::vector<std::string> names_told_by(const system_declaration& system, const any_record& event);
+
+namespace detail {
+
+class any_projection {
+ public:
+  any_projection(const system_declaration& system, std::string_view view, const record_type& row, call_site where);
+  ~any_projection();
+
+  void take(const value& event, std::uint64_t id, call_site where);
+  value row(std::uint64_t id, call_site where) const;
+  std::size_t size() const;
+
+ private:
+  struct parts;
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace detail
+
+/// One view of a system, fed one event at a time: given these events, then those rows.
+template <record Row>
+class projection {
+ public:
+  projection(const system_declaration& system, std::string_view view, call_site where = call_site())
+      : rows_(system, view, type_of<Row>(), where) {}
+
+  /// `id`: the number of the aggregate that recorded the event. Throws a failure if the view does not take such events.
+  projection& take(const any_record& event, std::uint64_t id = default_number, call_site where = call_site()) {
+    rows_.take(event, id, where);
+    return *this;
+  }
+  /// Throws a failure if there is no such row.
+  Row row(std::uint64_t id = default_number, call_site where = call_site()) const { return as<Row>(rows_.row(id, where), where); }
+  std::size_t size() const { return rows_.size(); }
+
+ private:
+  detail::any_projection rows_;
+};
+
+}  // namespace crema::testing

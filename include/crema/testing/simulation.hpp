@@ -1,0 +1,92 @@
+// Runs a system under random commands, schedules and faults, in virtual time. The commands are generated from the declaration.
+//
+//   simulation(tickets).invariant("no seat is sold twice", [](const system_data& end) { … }).run();
+//   simulation(tickets).nodes(3).seeds(10).run();
+//
+// One seed is one run: eight clients send HTTP requests while actors are killed, disks fail, clocks jump and links are cut. Then the
+// faults end, all timers go off, and the run is checked: the runtime's guarantees, the system's books, and the invariants.
+// docs/testing.md lists the checks. The same seed gives the same run. Only one simulation can run in a process at a time.
+//
+// Two environment variables take precedence over the code: CREMA_SEEDS=1-5000 chooses the seeds, and CREMA_REPLAY repeats one run.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/testing/expect.hpp>
+#include <crema/testing/system_data.hpp>
+
+namespace crema::testing {
+
+/// What became of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
+struct command_count {
+  std::uint64_t sent = 0, accepted = 0, rejected = 0;
+  std::string usual_rejection;  ///< the most frequent one
+};
+
+struct simulation_report {
+  std::uint64_t runs = 0, faults = 0;
+  std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
+  std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
+  std::vector<std::string> findings;               ///< one sentence for each check that failed; empty if the simulation passed
+  std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
+  std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
+  std::vector<std::string> requests;               ///< the commands of that run, each with its answer
+
+  bool passed() const noexcept { return findings.empty(); }
+};
+
+/// All of it, for people.
+std::string to_string(const simulation_report& report);
+
+class simulation {
+ public:
+  /// `declare` is called for each node of each run.
+  explicit simulation(std::function<system_declaration()> declare);
+  ~simulation();
+
+  /// Runs the seeds 1 to `count`; 50 by default.
+  simulation& seeds(std::uint64_t count);
+  /// 1 (the default), 3 or 5. A cluster has one shard, with a replica on each node.
+  simulation& nodes(std::size_t count);
+  /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
+  simulation& replay(std::string run);
+
+  /// Each seed takes one of these values for one of the system's own settings. Other settings have their defaults.
+  simulation& setting(std::string name, std::initializer_list<setting_value> one_of);
+  /// The setting shop.currency; by default there is none.
+  simulation& currency(std::string code);
+  /// Every field with this name takes one of these JSON values, in place of generated ones: values("coupon", {R"("SPRING")", "null"}).
+  simulation& values(std::string field_name, std::initializer_list<std::string_view> json_values);
+  /// After the faults, the system must come to rest within this virtual time; 400 days by default. All timers must have gone off by then.
+  simulation& rests_within(std::chrono::milliseconds limit);
+
+  /// Checked at the end of each run. `check` throws if the invariant does not hold, for example by expect().
+  simulation& invariant(std::string name, std::function<void(const system_data&)> check);
+  /// The simulation fails if a command was accepted in none of its runs, as its rule is then untested. This exempts a command.
+  template <record Command>
+  simulation& may_never_accept() {
+    return may_never_accept(type_of<Command>());
+  }
+
+  /// Prints the report to standard output if the simulation passes. Otherwise throws a failure whose message is the report.
+  simulation_report run(call_site where = call_site()) const;
+  /// Prints nothing, and throws only for a mistake in the calls above, such as an unknown setting or field.
+  simulation_report try_run() const;
+
+ private:
+  simulation& may_never_accept(const record_type& command);
+
+  struct plan;
+  std::unique_ptr<plan> plan_;
+};
+
+}  // namespace crema::testing

@@ -1,0 +1,93 @@
+// What a running system has stored, as a test reads it: from a test_node, or in an invariant of a simulation.
+//
+// A collection is found by the type of its rows. If two collections have the same type, name one, as in rows<total>("dailyTotals").
+// An unknown type, collection or finder throws a `failure` that lists the known ones.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/testing/expect.hpp>
+
+namespace crema::sim {
+struct stored_system;
+}
+
+namespace crema::testing {
+
+/// An argument of a finder, as it stands in a URL: "Paid", "2021-05-05", 7.
+struct finder_argument {
+  finder_argument(std::string is) : text(std::move(is)) {}              // NOLINT(google-explicit-constructor)
+  finder_argument(const char* is) : text(is) {}                         // NOLINT(google-explicit-constructor)
+  finder_argument(std::integral auto is) : text(std::to_string(is)) {}  // NOLINT(google-explicit-constructor)
+  std::string text;
+};
+
+/// An event, and the number of the aggregate that recorded it.
+template <class Event>
+struct recorded_event {
+  std::uint64_t id = 0;
+  timestamp at;
+  Event event;
+};
+
+class system_data {
+ public:
+  virtual ~system_data() = default;
+
+  /// All aggregates with this state that are not archived, or all rows of the view with this row, by number.
+  template <record Row>
+  std::map<std::uint64_t, Row> rows(std::string_view collection = {}, call_site where = call_site()) const {
+    return typed<Row>(list(type_of<Row>(), collection, where));
+  }
+  /// One of them. Throws a failure if there is none with this number.
+  template <record Row>
+  Row row(std::uint64_t id, std::string_view collection = {}, call_site where = call_site()) const {
+    return as<Row>(get(type_of<Row>(), collection, id, where));
+  }
+  /// What a finder or a sum of that collection answers, by number: find<order>("findByStatus", {"Paid"}).
+  template <record Row>
+  std::map<std::uint64_t, Row> find(std::string_view finder, std::initializer_list<finder_argument> arguments,
+                                    std::string_view collection = {}, call_site where = call_site()) const {
+    return typed<Row>(search(type_of<Row>(), collection, finder, arguments, where));
+  }
+
+  /// The event feed, oldest first. A step that was undone because its chain failed is not in it.
+  std::vector<recorded_event<value>> events() const;
+  template <record Event>
+  std::vector<recorded_event<Event>> events() const {
+    std::vector<recorded_event<Event>> found;
+    for (const auto& e : events())
+      if (const auto* one = e.event.template as<Event>()) found.push_back({e.id, e.at, *one});
+    return found;
+  }
+  /// The notifications that were delivered, oldest first. One that was delivered again after a crash is there once.
+  std::vector<notification> notifications() const;
+  /// One sentence for each message that was given up: the command, and why.
+  std::vector<std::string> dead_letters() const;
+
+ protected:
+  virtual sim::stored_system stored() const = 0;
+
+ private:
+  std::vector<reference_row> list(const record_type& row, std::string_view collection, call_site where) const;
+  value get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const;
+  std::vector<reference_row> search(const record_type& row, std::string_view collection, std::string_view finder,
+                                    std::initializer_list<finder_argument> arguments, call_site where) const;
+  template <record Row>
+  static std::map<std::uint64_t, Row> typed(const std::vector<reference_row>& all) {
+    std::map<std::uint64_t, Row> by_number;
+    for (const auto& one : all) by_number.emplace(one.id, *one.state.template as<Row>());
+    return by_number;
+  }
+};
+
+}  // namespace crema::testing

@@ -1,0 +1,78 @@
+// A whole node in the test's own thread: the real actors, journal, views and HTTP routes, with a store in memory and a virtual clock.
+//
+//   test_node node(tickets());
+//   const auto id = node.create(place);
+//   node.advance(10min);
+//   expect(node.row<order>(id).status == order_status::expired, "the hold ends after ten minutes");
+//
+// Each call returns when the node has nothing left to do at the present virtual time: policies have run, and views are up to date. Time
+// passes only in advance(), and while a command waits for a time-out. The same test does the same each time.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <crema/declaration.hpp>
+#include <crema/testing/expect.hpp>
+#include <crema/testing/system_data.hpp>
+
+namespace crema::testing {
+
+struct node_options {
+  system_settings settings{};    ///< of the system's own settings, those that are not at their defaults
+  std::string currency{};        ///< the setting shop.currency
+  std::string time_zone{"UTC"};  ///< of `given::local`
+};
+
+struct http_response {
+  unsigned status = 0;
+  std::string body;
+};
+
+class test_node final : public system_data {
+ public:
+  /// Starts at 2021-02-25T04:00:00Z, without data. Throws a failure for a setting that the system does not declare or allow.
+  explicit test_node(system_declaration system, const node_options& options = {});
+  ~test_node() override;
+
+  /// Sends a command to a new aggregate, or to the one that the command's key finds, and returns its number. Throws a failure if the
+  /// command is rejected. The command goes straight to its context, so it needs no HTTP verb, and the limits of its fields are not checked.
+  std::uint64_t create(const any_record& command, call_site where = call_site());
+  /// Likewise, to the aggregate with this number.
+  void send(std::uint64_t id, const any_record& command, call_site where = call_site());
+  /// As above, for a command that may be rejected.
+  result<std::uint64_t> try_create(const any_record& command, call_site where = call_site());
+  result<std::uint64_t> try_send(std::uint64_t id, const any_record& command, call_site where = call_site());
+
+  /// One request to the HTTP API, without a socket or a token: request("POST", "/orders", R"({"seat": 7})").
+  http_response request(std::string_view method, std::string_view target, std::string_view json_body = {}, call_site where = call_site());
+
+  timestamp now() const;
+  /// Lets virtual time pass. Each timer goes off at its own time. An hour takes some milliseconds.
+  void advance(std::chrono::milliseconds duration);
+
+  /// As an operator does: commands for a stopped context are rejected, and messages to it wait.
+  void stop_context(std::string_view name, call_site where = call_site());
+  void start_context(std::string_view name, call_site where = call_site());
+
+  /// Ends the node as `kill -9` does, and starts it again on the same data.
+  void crash_and_restart();
+  /// Starts the next version of the system on the same data. If the node refuses to start, this throws a failure with the node's message,
+  /// and the former version runs again.
+  void restart_with(system_declaration system, const node_options& options = {}, call_site where = call_site());
+
+  /// Throws a failure if a book does not balance, a message was given up, or `crema verify` would report a fault. Call it when no saga
+  /// waits for a timer or a stopped context.
+  void verify(call_site where = call_site()) const;
+
+ private:
+  sim::stored_system stored() const override;
+
+  class running;
+  std::unique_ptr<running> running_;
+};
+
+}  // namespace crema::testing

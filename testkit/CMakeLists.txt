@@ -1,0 +1,11 @@
+# The test kit. `testkit` is all of it; `testkit_rules` is what a test of pure rules needs.
+crema_library(testkit/rules LINKS core)
+crema_library(testkit LINKS testkit_rules actors http storage cluster cluster_door cluster_host config PRIVATE_LINKS xxhash::xxhash)
+
+# The disk that can fail is compiled apart, for tests of storage. As objects, its file calls come before the C library's.
+file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)
+add_library(faulty_disk OBJECT ${disk_sources})
+target_link_libraries(faulty_disk PRIVATE crema_flags)
+get_target_property(sources testkit SOURCES)
+list(REMOVE_ITEM sources ${disk_sources})
+set_target_properties(testkit PROPERTIES SOURCES "${sources};$<TARGET_OBJECTS:faulty_disk>")

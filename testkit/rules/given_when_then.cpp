@@ -1,0 +1,182 @@
+#include <crema/testing/given_when_then.hpp>
+
+#include <algorithm>
+
+#include "testkit/rules/differences.hpp"
+#include "testkit/rules/given_lookups.hpp"
+#include "testkit/rules/map_rows.hpp"
+
+namespace crema::testing {
+
+namespace {
+
+std::string ask_line(const value& command, const value& undo) {
+  return "asks " + to_string(command) + (undo ? ", undone by " + to_string(undo) : ", without an undo");
+}
+
+std::string timer_line(std::chrono::milliseconds delay, const value& command) {
+  return "after " + std::to_string(delay.count()) + " ms sends " + to_string(command);
+}
+
+[[noreturn]] void fail_decision(const std::string& expected, const result<outcome>& decided, call_site where, const std::string& why = {}) {
+  throw failure("expected a decision that\n  " + expected + "\nbut it\n  " + to_string(decided) + why, where);
+}
+
+std::string explained(const value& actual, const value& expected) {
+  const auto lines = differences(actual, expected);
+  return lines.empty() ? lines : "\nin " + std::string(actual.type().name) + lines;
+}
+
+}  // namespace
+
+system_settings defaults_of(const system_declaration& system) {
+  system_settings all;
+  for (const auto& s : system.settings) all.emplace(s.name, s.default_value);
+  return all;
+}
+
+std::string to_string(const result<outcome>& decided) {
+  if (!decided.ok()) return "is rejected as " + to_string(decided.why());
+  std::string lines;
+  const auto add = [&](const std::string& line) { lines.append(lines.empty() ? "" : "\n  ").append(line); };
+  for (const auto& e : decided->events) add("records " + to_string(e));
+  for (const auto& a : decided->asks) add(ask_line(a.command, a.undo));
+  for (const auto& e : decided->if_refused) add("if that is refused, records " + to_string(e));
+  for (const auto& t : decided->timers) add(timer_line(t.after, t.command));
+  if (decided->answer) add("answers " + to_string(decided->answer));
+  return lines.empty() ? "does nothing" : lines;
+}
+
+const decision& decision::then(const any_record& event, call_site where) const {
+  return then(std::initializer_list<any_record>{event}, where);
+}
+
+const decision& decision::then(std::initializer_list<any_record> events, call_site where) const {
+  if (ok() && (*this)->asks.empty() && std::ranges::equal((*this)->events, events, same)) return *this;
+  std::string expected, why;
+  std::size_t at = 0;
+  for (const auto& e : events) {
+    expected.append(at == 0 ? "" : "\n  ").append("records ").append(to_string(e));
+    if (ok() && at < (*this)->events.size()) why += explained((*this)->events[at], e);
+    ++at;
+  }
+  fail_decision(expected.empty() ? "records no event" : expected, *this, where, why);
+}
+
+const decision& decision::and_after(std::chrono::milliseconds delay, const any_record& command, call_site where) const {
+  if (ok() && std::ranges::any_of((*this)->timers, [&](const auto& t) { return t.after == delay && same(t.command, command); }))
+    return *this;
+  fail_decision(timer_line(delay, command), *this, where);
+}
+
+const decision& decision::and_answers(const any_record& reply, call_site where) const {
+  const auto answer = !ok() ? value() : (*this)->answer || (*this)->events.empty() ? (*this)->answer : (*this)->events.front();
+  if (same(answer, reply)) return *this;
+  fail_decision("answers " + to_string(reply), *this, where, explained(answer, reply));
+}
+
+const decision& decision::then_nothing(call_site where) const {
+  if (ok() && (*this)->events.empty() && (*this)->asks.empty() && (*this)->timers.empty() && (*this)->if_refused.empty()) return *this;
+  fail_decision("does nothing", *this, where);
+}
+
+void decision::then_rejected(rejection_kind kind, std::string_view field, call_site where) const {
+  if (!ok() && why().kind == kind && (field.empty() || why().field == field) && !why().detail.empty()) return;
+  fail_decision("is rejected as " + to_string(rejection{kind, "(a sentence for the caller)", std::string(field)}), *this, where);
+}
+
+const decision& decision::then_asks(const any_record& command, const any_record& undo, call_site where) const {
+  const auto matches = [&](const ask_request& a) { return same(a.command, command) && (undo ? same(a.undo, undo) : !a.undo); };
+  if (ok() && std::ranges::any_of((*this)->asks, matches)) return *this;
+  std::string why;
+  if (ok())
+    for (const auto& a : (*this)->asks) why += explained(a.command, command) + explained(a.undo, undo);
+  fail_decision(ask_line(command, undo), *this, where, why);
+}
+
+value detail::only_event(const result<outcome>& decided, call_site where) {
+  if (decided.ok() && decided->asks.empty() && decided->timers.empty() && decided->events.size() == 1) return decided->events.front();
+  fail_decision("records one event, and sets no timer", decided, where);
+}
+
+ask_request asked(const result<outcome>& decided, call_site where) {
+  if (decided.ok() && decided->events.empty() && decided->timers.empty() && decided->asks.size() == 1) return decided->asks.front();
+  fail_decision("asks one partner", decided, where);
+}
+
+// Out of line, so that a test does not compile them.
+detail::circumstances::circumstances() = default;
+detail::circumstances::circumstances(const circumstances&) = default;
+detail::circumstances& detail::circumstances::operator=(const circumstances&) = default;
+detail::circumstances::~circumstances() = default;
+
+decision detail::circumstances::run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state,
+                                    const void* command) const {
+  given_lookups known;
+  for (const auto& other : references) {
+    auto& of_type = known.rows[&other.type()];
+    of_type.push_back({of_type.size() + 1, other});
+  }
+  known.ahead_of_utc = {{"", {}}, {"UTC", {}}};
+  for (const auto& [zone, by] : zones) known.ahead_of_utc[zone] = by;
+  given g;
+  g.now = now;
+  g.local = known.local_time(now, "");
+  g.id = id;
+  g.exists = exists;
+  g.settings = &settings;
+  g.replies = replies;
+  g.look_up = &known;
+  g.currency = currency;
+  return rule(state, command, g);
+}
+
+std::vector<told> told_by(const system_declaration& system, const any_record& event, std::uint64_t id) {
+  std::vector<told> all;
+  const event_meta meta{id, 1, default_time};
+  for (const auto& p : system.policies) {
+    if (p.event != &event.type()) continue;
+    const auto command = p.make(event.data(), meta);
+    if (!command) continue;
+    const auto& receiver = system.contexts.at(p.receiver);
+    all.push_back({command, p.receiver, p.to ? p.to(event.data(), meta) : std::nullopt, receiver.key_of ? receiver.key_of(command) : ""});
+  }
+  return all;
+}
+
+std::vector<std::string> names_told_by(const system_declaration& system, const any_record& event) {
+  std::vector<std::string> names;
+  for (const auto& t : told_by(system, event)) names.emplace_back(t.command.type().name);
+  return names;
+}
+
+struct detail::any_projection::parts {
+  explicit parts(view_declaration declared) : view(std::move(declared)) {}
+  const view_declaration view;
+  map_rows rows{view.resource};
+  std::uint64_t offset = 0;
+};
+
+detail::any_projection::any_projection(const system_declaration& system, std::string_view view, const record_type& row, call_site where) {
+  const auto found = std::ranges::find(system.views, view, &view_declaration::name);
+  if (found == system.views.end() || found->resource.row != &row)
+    throw failure(system.name + " has no view '" + std::string(view) + "' with rows of " + std::string(row.name), where);
+  parts_ = std::make_unique<parts>(*found);
+}
+
+detail::any_projection::~any_projection() = default;
+
+void detail::any_projection::take(const value& event, std::uint64_t id, call_site where) {
+  const auto* handler = parts_->view.projection_of(event.type());
+  if (handler == nullptr) throw failure("the view '" + parts_->view.name + "' does not take " + std::string(event.type().name), where);
+  handler->apply(parts_->rows, event.data(), {id, ++parts_->offset, default_time});
+}
+
+value detail::any_projection::row(std::uint64_t id, call_site where) const {
+  if (auto found = parts_->rows.get(id)) return found;
+  throw failure("the view '" + parts_->view.name + "' has no row " + std::to_string(id), where);
+}
+
+std::size_t detail::any_projection::size() const { return parts_->rows.all().size(); }
+
+}  // namespace crema::testing

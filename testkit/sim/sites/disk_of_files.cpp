@@ -1,0 +1,208 @@
+#include <xxhash.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include "storage/directory/data_directory.hpp"
+#include "storage/filtered/filtered_store.hpp"
+#include "storage/lmdb/page_check.hpp"
+#include "storage/log/log_recovery.hpp"
+#include "storage/node_store.hpp"
+#include "testkit/sim/sites/disk.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+
+namespace crema::sim {
+
+namespace {
+
+using storage::storage_errc;
+using storage::storage_error;
+using testing::chance;
+using testing::faulty_disk;
+namespace fs = std::filesystem;
+
+// So small that there are flushes, new segments and segments that are used again in each run. What has a thread of its own is off.
+storage::node_store_options options_of(chance random) {
+  storage::node_store_options o;
+  o.filter_bytes = 0;  // the simulation has one of its own
+  o.state.map_bytes_max = 64ULL << 20U;
+  o.state.map_reserve_bytes = 1ULL << 20U;
+  o.state.reserve_bytes = 0;  // what the machine has free is none of the seed's business
+  o.state.preallocate_bytes = 128ULL << 10U;
+  o.log.log.segment_bytes = 2048ULL << random.below(5);
+  o.log.log.ahead = o.log.flush_beside = false;
+  o.log.flush_bytes = 8192ULL << random.below(5);
+  return o;
+}
+
+struct place_of_byte {
+  fs::path file;
+  std::uint64_t at = 0;
+};
+
+// One of the log that is in force and not in its last entry: a damaged last one cannot be told from one that was on its way.
+std::optional<place_of_byte> some_byte_of_log(const fs::path& directory, std::uint64_t pick) {
+  if (!storage::id_of_log(directory)) return std::nullopt;
+  const auto log = storage::recover_log(directory, {}, [](const storage::log_entry&) {});
+  const auto& end = log.surely_durable;
+  const auto bytes_of = [&](const storage::recovered_segment& s) {
+    return s.number < end.segment ? s.end : s.number == end.segment ? end.offset : 0;
+  };
+  std::uint64_t all = 0;
+  for (const auto& s : log.segments) all += bytes_of(s);
+  if (all == 0) return std::nullopt;
+  pick %= all;
+  auto in = log.segments.begin();
+  for (; pick >= bytes_of(*in); ++in) pick -= bytes_of(*in);
+  return place_of_byte{directory / storage::segment_name(in->number), pick};
+}
+
+void flip(const place_of_byte& p) { faulty_disk::flip_bit(p.file, p.at, p.at % 8); }
+
+class disk_of_files final : public simulated_disk {
+ public:
+  disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found)
+      : simulated_disk(seed), random_(seed), options_(options_of(chance(seed + 1))), broken_(broken), found_(found) {}
+
+  std::shared_ptr<storage::store> mount() override {
+    const auto damaged = std::exchange(damaged_, std::nullopt);
+    if (damaged) look_at_damaged_state(*damaged);
+    auto opened = damaged ? open_damaged_log(*damaged) : open();
+    if (broken_ == canary::answer_before_sync) disk().ignore_syncs();
+    if (broken_ == canary::forget_names) disk().ignore_syncs_of_names();
+    return storage::make_filtered_store(storage::make_faulty_store(std::move(opened), plan_), filter_bytes, storage::learning::at_opening);
+  }
+
+  void begin_crash() override {
+    if (!has_power())
+      dies_ = by::power_cut;
+    else
+      dies_ = random_.one_in(2) ? by::power_cut : random_.one_in(2) ? by::kill : by::itself;
+    if (dies_ != by::itself) disk().cut_power();
+  }
+  void end_crash() override {
+    if (dies_ == by::power_cut || (dies_ == by::itself && !has_power()))
+      disk().restart(random_.below(~std::uint64_t{0}));
+    else
+      disk().go_on();
+    failed_ = false;
+    if (room_) disk().fill_up(*room_);
+    if (const auto n = std::exchange(cut_again_in_, 0); n > 0) cut_in(n);
+  }
+  bool is_usable() const override { return has_power() && !failed_; }
+
+  void fill_up(std::uint64_t pick) override { disk().fill_up(room_.emplace(8 * pick)); }
+  bool strike(const fault& f) override {
+    constexpr std::uint64_t soon = 60;  // operations: a few commits, or an opening
+    const auto n = 1 + f.pick % soon, more = f.pick / soon;
+    switch (f.kind) {
+      case fault_kind::cut_power:
+        cut_in(n);
+        cut_again_in_ = more % 2 == 0 ? 0 : 1 + more / 2 % soon;
+        return true;
+      case fault_kind::fail_file: disk().fail_operation(disk().operations() + n, more % 2 == 0 ? EIO : ENOSPC); return true;
+      case fault_kind::flip_bit: damaged_ = f.pick; return true;
+      default: return false;
+    }
+  }
+  void mend() override {
+    simulated_disk::mend();
+    room_.reset();
+    damaged_.reset();
+    cut_again_in_ = 0;
+    disk().forget_faults();
+  }
+
+ private:
+  // A process that is killed leaves what it wrote in the machine's memory; so does one that ends by itself, which may write more.
+  enum class by : std::uint8_t { itself, kill, power_cut };
+
+  faulty_disk& disk() { return *scratch_.disk; }
+  bool has_power() const { return scratch_.disk->has_power(); }
+  void cut_in(std::uint64_t operations) { disk().cut_power_at(disk().operations() + operations); }
+
+  std::unique_ptr<storage::store> open_store(bool read_only = false) {
+    auto o = options_;
+    o.state.read_only = read_only;
+    o.log.new_log_id = random_.below(~std::uint64_t{0});
+    o.log.on_failure = [this](const std::string& /*why*/) { failed_ = true; };
+    return storage::open_node_store(data_, o);
+  }
+  std::unique_ptr<storage::store> open() try {
+    // LMDB trusts its pages, and reads behind the end of the file where a disk that lied has lost some.
+    if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
+      storage::require_sound_pages(data_, "The disk lies");
+    return open_store();
+  } catch (const storage_error& e) {
+    const bool owed_to_faults = !has_power() || e.code() == storage_errc::io || e.code() == storage_errc::full;
+    if (!owed_to_faults && !std::exchange(refused_, true)) found_.add("nothing is damaged, but the node does not start: ", e.what());
+    throw;
+  }
+
+  // The node says that its log is damaged, and gets a sound one; or the damage harms nobody, which the rest of the run shows.
+  std::unique_ptr<storage::store> open_damaged_log(std::uint64_t pick) {
+    const auto directory = storage::log_directory_of(data_);
+    const auto place = some_byte_of_log(directory, pick);
+    if (!place) return open();
+    disk().forget_faults();  // whatever is said now is said of the damage
+    flip(*place);
+    try {
+      return open_store();
+    } catch (const storage_error&) {
+      if (broken_ == canary::cut_damaged_log) {
+        const auto none = [](const storage::log_entry&) {};
+        storage::cut_log(directory, storage::find_damage(directory, {}, none, none));
+      } else {
+        flip(*place);
+      }
+    }
+    return open();
+  }
+
+  // Whoever reads damaged data is told, or finds what is there without the damage. Nobody writes to it: what is made of damaged data could
+  // not be mended.
+  void look_at_damaged_state(std::uint64_t pick) {
+    const auto before = readable();
+    if (!before) return;  // nothing was made yet
+    const auto file = data_ / storage::data_file_name;
+    const place_of_byte place{file, chance(pick).below(fs::file_size(file))};
+    flip(place);
+    const auto after = readable();
+    flip(place);
+    found_.expect(!after || *after == *before, "a bit of byte ", place.at, " of the data file is flipped, and other data is read");
+  }
+  // Of all that is there; nothing: somebody says that it is damaged.
+  std::optional<std::uint64_t> readable() try {
+    if (!storage::check_pages(data_ / storage::data_file_name).sound()) return std::nullopt;
+    const auto opened = open_store(true);
+    const auto now = opened->read();
+    std::uint64_t hash = 0;
+    const auto add = [&](std::string_view bytes) { hash = XXH3_64bits_withSeed(bytes.data(), bytes.size(), hash); };
+    for (std::size_t t = 0; t < storage::table_count; ++t)
+      for (const auto at = now->open(static_cast<storage::table>(t)); at->next();) add(at->key()), add(at->value());
+    return hash;
+  } catch (const storage_error&) { return std::nullopt; }
+
+  chance random_;
+  const storage::node_store_options options_;
+  const std::optional<canary> broken_;
+  findings& found_;
+  testing::scratch_disk scratch_;
+  const fs::path data_ = scratch_.root / "data";
+  by dies_ = by::itself;
+  bool failed_ = false;                   // a flush did, so the process has to end
+  bool refused_ = false;                  // by a node that finds damage where there is none
+  std::optional<std::uint64_t> damaged_;  // a pick: at the next start
+  std::optional<std::uint64_t> room_;     // bytes that it has left, as long as it is full
+  std::uint64_t cut_again_in_ = 0;        // operations after the next restart; 0: not
+};
+
+}  // namespace
+
+std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found) {
+  return std::make_unique<disk_of_files>(seed, broken, found);
+}
+
+}  // namespace crema::sim

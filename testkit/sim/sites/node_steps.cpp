@@ -1,0 +1,43 @@
+#include "testkit/sim/sites/node_steps.hpp"
+
+#include <utility>
+
+namespace crema::sim {
+
+bool run_somebody(testing::virtual_node& n, testing::chance& schedule) {
+  auto& jobs = n.coordinator().jobs;
+  if (jobs.empty()) return false;
+  std::swap(jobs.front(), jobs[schedule.below(jobs.size())]);
+  n.coordinator().run_once();
+  return true;
+}
+
+bool has_work(testing::virtual_node& n) { return !n.coordinator().jobs.empty() || n.shared().journal.depth() > 0; }
+
+std::string rest_lacks(testing::virtual_node& n) {
+  if (!n.node().ready()) return "it is not ready";
+  auto& s = n.shared();
+  const auto now = n.disk()->read();
+  if (const auto left = now->count(storage::table::outbox); left > 0) return std::to_string(left) + " messages in the outbox";
+  if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left) + " timers";
+  if (s.dispatcher.compensations() != 0) return std::to_string(s.dispatcher.compensations()) + " compensations under way";
+  if (s.in_flight != 0) return std::to_string(s.in_flight) + " requests in flight";
+  for (const auto& c : n.system().contexts) {
+    const auto& at = s.contexts[c.index];
+    const auto in = [&](auto what) { return c.name + ": " + what; };
+    if (!at.running) return in("not running");
+    if (at.outbox != 0) return in("outbox figure " + std::to_string(at.outbox));
+    if (at.mailbox != 0) return in("mailbox figure " + std::to_string(at.mailbox));
+    if (at.lanes_closed != 0) return in("lanes closed " + std::to_string(at.lanes_closed));
+    if (at.bulkhead.in_flight != 0) return in("asks in flight " + std::to_string(at.bulkhead.in_flight));
+    if (at.bulkhead.queued != 0) return in("asks queued " + std::to_string(at.bulkhead.queued));
+  }
+  return {};
+}
+
+std::chrono::milliseconds clock_jump(const fault& f) {
+  const std::chrono::milliseconds by(1 + f.pick * 200);
+  return f.kind == fault_kind::clock_back ? -by : by;
+}
+
+}  // namespace crema::sim

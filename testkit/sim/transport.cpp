@@ -1,0 +1,145 @@
+#include "testkit/sim/transport.hpp"
+
+#include <algorithm>
+#include <boost/asio/buffer.hpp>
+#include <boost/beast/http/error.hpp>
+
+#include "http/connection/parser.hpp"
+#include "http/connection/request_telemetry.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/message/problem.hpp"
+#include "http/message/representation.hpp"
+#include "http/resources/feed.hpp"
+
+namespace crema::sim {
+
+using namespace http;
+
+namespace {
+
+void answer(exchange& x, const std::function<response()>& make, bool granted) {
+  ++x.answers;
+  if (x.cut)
+    x.granted_after_cut = x.granted_after_cut || granted;
+  else
+    validate(x.answer.emplace(make()), x.request, x.kept);
+}
+
+bool parse(std::string_view bytes, request& into, const server_settings& limits) {
+  request_parser parser(into, limits.uri_bytes_max, limits.body_bytes_max, limits.header_bytes_max);
+  parser.eager(true);
+  boost::beast::error_code ec;
+  parser.put(boost::asio::buffer(bytes.data(), bytes.size()), ec);
+  return !ec && parser.is_done() && !check_header(into, parser.chunked());
+}
+
+}  // namespace
+
+transport::transport(front_door& door, const actors::clock& time, std::uint64_t seed)
+    : door_(door), time_(time), systems_(settings_, {{"", &door}}), id_state_(seed) {
+  systems_.answer_other_nodes([](const std::function<void()>& work) { work(); });
+}
+
+transport::~transport() {
+  systems_.answer_other_nodes({});
+  for (const auto& x : open_) x->cut = true;
+}
+
+exchange_ptr transport::send(std::string_view bytes) {
+  auto x = std::make_shared<exchange>();
+  std::erase_if(open_, [](const auto& o) { return o->answers > 0; });
+  open_.push_back(x);
+  auto& r = x->request;
+  r.remote_address = "127.0.0.1";
+  r.local_authority = "127.0.0.1:8080";
+  if (!parse(bytes, r, settings_)) {
+    answer(
+        *x,
+        [&] {
+          return render(problem{problem_code::bad_request, "The request cannot be read."}, r);
+        },
+        false);
+    return x;
+  }
+  r.now = time_.wall();
+  read_forwarded(r, address_list({}));
+  if (auto sent = parse_traceparent(r.traceparent)) {
+    r.trace = *sent;
+    fill_id(r.trace.span_id, id_state_);
+  } else {
+    r.trace = new_trace(id_state_);
+  }
+  if (!door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
+    route(x);
+  else
+    door_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
+      const auto waiting = weak.lock();
+      if (!waiting || waiting->cut) return;
+      if (why)
+        answer(
+            *waiting, [&] { return render(*why, waiting->request); }, false);
+      else
+        route(waiting);
+    });
+  return x;
+}
+
+void transport::route(const exchange_ptr& x) try {
+  carry_out(x, http::route(*systems_.find(x->request.target), x->request));
+} catch (const query_refused& e) {
+  answer(
+      *x, [&] { return render(e.why(), x->request); }, false);
+}
+
+void transport::carry_out(const exchange_ptr& x, action todo) {
+  x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
+  if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
+  if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);
+  answer(
+      *x,
+      [&]() -> response {
+        if (auto* ready = std::get_if<response>(&todo.what)) return std::move(*ready);
+        if (auto* plan = std::get_if<background_plan>(&todo.what)) return plan->run();
+        if (auto* plan = std::get_if<pieces_plan>(&todo.what)) return whole_body(std::move(*plan), x->request);
+        return whole_stream(std::get<stream_plan>(todo.what));
+      },
+      false);
+}
+
+void transport::ask(const exchange_ptr& x, ask_plan plan) {
+  auto command = plan.command;
+  x->plan.emplace(std::move(plan));
+  const auto* at = systems_.find(x->request.target);
+  door_.ask(std::move(command), [x, at](const command_answer& a) {
+    answer(
+        *x, [&] { return answered(*at, x->request, *x->plan, a); }, !a.refused);
+  });
+}
+
+void transport::operate(const exchange_ptr& x, const operation_plan& plan) {
+  plan.start([x](const make_response& make) {
+    answer(
+        *x, [&] { return make(x->request); }, false);
+  });
+}
+
+response transport::whole_body(pieces_plan plan, const request& r) {
+  for (auto more = result<bool>(true); *more;)
+    if (more = plan.next(plan.head.body); !more) return render(more.why(), r);
+  return std::move(plan.head);
+}
+
+// Page after page up to the end, as a client sees it that does not follow.
+response transport::whole_stream(stream_plan plan) const {
+  response r{200, plan.sse ? content::sse : content::ndjson, {}, {}, false};
+  if (!plan.lost.empty()) append_feed_reset(r.body, door_, plan.lost);
+  for (bool at_end = !plan.lost.empty(); !at_end;) {
+    const auto found = door_.events(plan.query);
+    for (const auto& e : found.events) append_feed_entry(r.body, door_, e, plan.sse);
+    plan.query.from = found.next;
+    at_end = found.at_end;
+  }
+  return r;
+}
+
+}  // namespace crema::sim

@@ -1,0 +1,138 @@
+#include "testkit/sim/trouble.hpp"
+
+#include <algorithm>
+#include <caf/local_actor.hpp>
+#include <caf/send.hpp>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+namespace crema::sim {
+
+namespace {
+
+std::string_view actor_killed_by(fault_kind kind) {
+  switch (kind) {
+    case fault_kind::kill_entity: return "crema.entity";
+    case fault_kind::kill_partition: return "crema.partition";
+    case fault_kind::kill_gate: return "crema.bulkhead";
+    case fault_kind::kill_projector: return "crema.projector";
+    case fault_kind::kill_notifier: return "crema.notifier";
+    case fault_kind::kill_timers: return "crema.timers";
+    case fault_kind::kill_context: return "crema.context";
+    case fault_kind::kill_root: return "crema.root";
+    default: return {};
+  }
+}
+
+}  // namespace
+
+void trouble::strike(std::uint64_t step) {
+  for (; next_ < faults_.size() && faults_[next_].step <= step; ++next_) waiting_.push_back(faults_[next_]);
+  for (std::size_t i = 0; i < lasting_.size();) {
+    if (lasting_[i].ends > step) {
+      ++i;
+      continue;
+    }
+    const auto stop = std::move(lasting_[i].stop);
+    lasting_.erase(lasting_.begin() + static_cast<std::ptrdiff_t>(i));
+    stop();
+  }
+  const auto still = std::find_if(waiting_.begin(), waiting_.end(), [&](const fault& f) { return strikes(f); });
+  if (still == waiting_.end()) return;
+  struck_.push_back(*still);
+  waiting_.erase(still);
+}
+
+void trouble::end() {
+  next_ = faults_.size();
+  waiting_.clear();
+  for (auto& l : lasting_) l.stop();
+  lasting_.clear();
+  whom_.mend();
+  if (auto* n = whom_.acting()) n->node().remove_faults({});
+}
+
+void trouble::last(const fault& f, std::function<void()> stop) {
+  constexpr std::uint64_t steps_max = 300;
+  lasting_.push_back({f.step + 1 + f.pick % steps_max, std::move(stop)});
+}
+
+bool trouble::strikes(const fault& f) {
+  const auto actor = actor_killed_by(f.kind);
+  const bool is_of_actors =
+      !actor.empty() || !board_name_of(f.kind).empty() || f.kind == fault_kind::stop_context || f.kind == fault_kind::sink_fails;
+  if (is_of_actors) {
+    auto* const n = whom_.acting();
+    if (n == nullptr) return false;
+    if (!actor.empty()) return kill(*n, actor, f.pick);
+    if (f.kind == fault_kind::stop_context) return stop_context(*n, f);
+    if (f.kind != fault_kind::sink_fails) return inject(*n, f);
+    n->sink->failures_left = static_cast<int>(1 + f.pick % 8);
+    return true;
+  }
+  if (!whom_.strike(f)) return false;
+  if (lasts(f.kind)) last(f, [this] { whom_.mend(); });
+  return true;
+}
+
+bool trouble::kill(testing::virtual_node& n, std::string_view actor, std::uint64_t pick) {
+  std::vector<caf::local_actor*> found;
+  for (auto* job : n.coordinator().jobs)
+    if (auto* a = dynamic_cast<caf::local_actor*>(job); a != nullptr && actor == a->name()) found.push_back(a);
+  if (found.empty()) return false;
+  caf::anon_send_exit(found[pick % found.size()]->address(), caf::exit_reason::kill);
+  return true;
+}
+
+bool trouble::stop_context(testing::virtual_node& n, const fault& f) {
+  const auto name = n.system().contexts[f.pick % n.system().contexts.size()].name;
+  n.node().switch_context(name, false, [](std::optional<rejection>) {});
+  last(f, [this, name] {
+    to_start_->push_back(name);
+    start_contexts();
+  });
+  return true;
+}
+
+void trouble::start_contexts() {
+  auto* const n = to_start_->empty() ? nullptr : whom_.acting();
+  if (n == nullptr) return;
+  for (const auto& name : std::exchange(*to_start_, {}))
+    n->node().switch_context(name, true, [again = to_start_, name](const std::optional<rejection>& why) {
+      if (why) again->push_back(name);
+    });
+}
+
+namespace {
+
+// What the board is asked for: who is struck, and how hard, is in the fault's pick.
+nlohmann::json board_fault(const fault& f, const system_declaration& system) {
+  std::vector<std::string> acting, showing;
+  for (const auto& c : system.contexts)
+    if (c.state != nullptr) acting.push_back(c.name);
+  for (const auto& v : system.views) showing.push_back(system.contexts[v.context].name);
+  const auto one = acting[f.pick % acting.size()];
+  const auto other = acting[f.pick / acting.size() % acting.size()];
+  nlohmann::json j{{"kind", board_name_of(f.kind)}, {"target", one}, {"seed", 1 + f.pick}, {"durationMs", 1 + f.pick % 400}};
+  switch (f.kind) {
+    case fault_kind::inject_crash: j["rate"] = 0.5; break;
+    case fault_kind::inject_throw: j["rate"] = 0.5, j["count"] = 3; break;  // fewer than kill a message
+    case fault_kind::inject_slow: j["delayMaxMs"] = 30; break;
+    case fault_kind::inject_hang: j["count"] = 2; break;
+    case fault_kind::inject_full: j["count"] = 3; break;
+    case fault_kind::inject_stall: j["target"] = showing[f.pick % showing.size()] + "/projector"; break;
+    case fault_kind::inject_delay: j["delayMaxMs"] = 100; [[fallthrough]];
+    default: j["target"] = one + "->" + other, j["rate"] = 0.5; break;
+  }
+  return j;
+}
+
+}  // namespace
+
+bool trouble::inject(testing::virtual_node& n, const fault& f) {
+  const auto wanted = board_fault(f, n.system());
+  if (const auto added = n.node().add_fault(wanted); !added) throw std::logic_error(wanted.dump() + ": " + added.why().detail);
+  return true;
+}
+
+}  // namespace crema::sim

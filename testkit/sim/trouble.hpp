@@ -1,0 +1,48 @@
+// Lets the faults of a run strike when their step has come, and lets those that last end again.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "testkit/sim/fault.hpp"
+#include "testkit/sim/sites/site.hpp"
+
+namespace crema::sim {
+
+class trouble {
+ public:
+  trouble(fault_list faults, site& whom) : faults_(std::move(faults)), whom_(whom) {}
+
+  void strike(std::uint64_t step);
+  /// Nothing strikes any more, and what lasts ends now.
+  void end();
+  /// A context stays stopped until it is started, so this asks again where a node ended before it had answered. Call it at each step.
+  void start_contexts();
+  /// Those that met somebody.
+  const fault_list& struck() const noexcept { return struck_; }
+
+ private:
+  struct lasting {
+    std::uint64_t ends = 0;  // step
+    std::function<void()> stop;
+  };
+  /// False: there is nobody whom it could strike at this moment; it waits.
+  bool strikes(const fault& f);
+  static bool kill(testing::virtual_node& n, std::string_view actor, std::uint64_t pick);
+  bool stop_context(testing::virtual_node& n, const fault& f);
+  static bool inject(testing::virtual_node& n, const fault& f);
+  void last(const fault& f, std::function<void()> stop);
+
+  fault_list faults_;
+  site& whom_;
+  std::size_t next_ = 0;  // in faults_
+  fault_list waiting_, struck_;
+  std::vector<lasting> lasting_;
+  const std::shared_ptr<std::vector<std::string>> to_start_ = std::make_shared<std::vector<std::string>>();  // contexts
+};
+
+}  // namespace crema::sim

@@ -1,0 +1,62 @@
+// Links between replicas in virtual time: what is sent is lost, late, doubled, overtaken or cut off, as the seed has it.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/consensus.hpp"
+#include "testkit/chance.hpp"
+
+namespace crema::testing {
+
+class simulated_network {
+ public:
+  struct delivery {
+    cluster::replica_id from = 0, to = 0;
+    std::string payload;
+    std::filesystem::path state = {};  ///< came before it, if no later one has taken its place
+    std::uint64_t snapshot = 0;
+    std::uint8_t channel = 0;  ///< the nodes' business
+  };
+
+  explicit simulated_network(chance& random) : random_(random) {}
+
+  void send(delivery d, std::uint64_t now) {
+    if (is_cut(d.from, d.to) || (loses_one_in_ > 0 && random_.one_in(loses_one_in_))) return;
+    if (loses_one_in_ > 0 && random_.one_in(30)) under_way_.emplace(now + delay(), d);
+    under_way_.emplace(now + delay(), std::move(d));
+  }
+  /// What arrives now, in an order that is not that of sending.
+  std::vector<delivery> arrivals(std::uint64_t now) {
+    std::vector<delivery> all;
+    for (auto at = under_way_.begin(); at != under_way_.end() && at->first <= now; at = under_way_.erase(at))
+      all.push_back(std::move(at->second));
+    return all;
+  }
+
+  /// Nothing from one of these to the other any more.
+  void cut(cluster::replica_id from, cluster::replica_id to) { cuts_.insert({from, to}); }
+  bool is_cut(cluster::replica_id from, cluster::replica_id to) const { return cuts_.contains({from, to}); }
+  void mend_cuts() { cuts_.clear(); }
+  /// From now on nothing is lost or late.
+  void mend() {
+    mend_cuts();
+    loses_one_in_ = 0;
+  }
+
+ private:
+  // Mostly the next tick; now and then so late that the receiver lives in another term.
+  std::uint64_t delay() { return 1 + (loses_one_in_ == 0 ? 0 : random_.one_in(40) ? random_.below(60) : random_.below(3)); }
+
+  chance& random_;
+  std::uint64_t loses_one_in_ = 20;
+  std::multimap<std::uint64_t, delivery> under_way_;  // by when they arrive
+  std::set<std::pair<cluster::replica_id, cluster::replica_id>> cuts_;
+};
+
+}  // namespace crema::testing
