@@ -12,11 +12,12 @@
 #include <vector>
 
 #include <crema/text.hpp>
-#include "actors/messaging/relay.hpp"
+#include "actors/messaging/arrivals.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/taking_turns.hpp"
-#include "actors/supervision/supervisor.hpp"
+#include "actors/supervision/root_supervisor.hpp"
+#include "actors/supervision/services.hpp"
 #include "actors/view_copier.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
@@ -153,11 +154,10 @@ void node::start() {
   journal_->confirm_by(given_.confirm_lead);
   actors_ = std::make_unique<caf::actor_system>(config_);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
-                                       faults_);
+                                       faults_, given_.homes);
   if (given_.read)
     shared_->read = [this](collection_ref from, std::uint64_t id, auto done) { given_.read(from, id, answers_.guard(std::move(done))); };
   shared_->send_to_shard = given_.send_to_shard;
-  shared_->homes = given_.homes;
   reference_data::reader read_references;
   if (given_.read_references) read_references = [this](auto done) { given_.read_references(answers_.guard(std::move(done))); };
   shared_->references = std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, read_references);
@@ -225,14 +225,14 @@ void node::ask(command_request r, answer_handler on_answer) {
     if (auto before = answered_before(key)) return on_answer(std::move(*before));
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
-  auto d = std::make_shared<delivery>(*shared_, delivery_kind::request);
+  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery_kind::request);
   d->creates = !r.id;
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
   if (context.key_of && d->creates)
     d->to.key = context.key_of(r.command);
   else if (d->creates)
-    d->to.id = shared_->allocate_id(r.context);
+    d->to.id = shared_->contexts[r.context].allocate_id(shared_->settings.place);
   d->payload = std::move(r.command);
   d->expected_version = r.expected_version;
   d->read_only = std::move(r.read_only);
@@ -248,7 +248,7 @@ std::optional<command_answer> node::answered_before(const idempotency_key& key) 
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
-  if (shared_->forgets_key(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
+  if (shared_->ages.has_expired(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
   if (entry.fingerprint != key.fingerprint) return command_answer{key_used_otherwise(), {}, false};
   return command_answer{std::nullopt, storage::decode_row(*system().contexts[entry.context].state, entry.id, entry.row_bytes), true};
 } catch (const std::exception& e) {
@@ -282,7 +282,7 @@ void node::submit(delivery_ptr d, milliseconds time_limit, answer_handler on_ans
 
 void node::skip_to(std::uint64_t next_offset) {
   if (!started_ || stopped_ || journal_->durable() >= next_offset) return;
-  journal_->append({.record = shared_->new_record({}), .not_before = next_offset - 1});
+  journal_->append({.record = shared_->records.new_record({}), .not_before = next_offset - 1});
 }
 
 void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
@@ -302,12 +302,15 @@ std::unique_ptr<subscription> node::subscribe(std::function<void()> wake) {
 
 std::string_view node::history() const noexcept { return shared_ ? std::string_view(shared_->history) : std::string_view(); }
 
+json node::health() const {
+  auto all = health_report(*shared_, *guarded_, recovered_);
+  if (copier_) all["viewCopy"] = copier_->health();
+  return all;
+}
+
+json node::cluster_status() const { return nullptr; }
+
 json node::inspect(std::string_view report) const {
-  if (report == "health") {
-    auto all = health_report(*shared_, *guarded_, recovered_);
-    if (copier_) all["viewCopy"] = copier_->health();
-    return all;
-  }
   if (report == "circuitbreakers") return circuit_breakers_report(*shared_);
   if (report == "supervisors") return supervisors_report(*shared_);
   if (report == "books") return books_report(*shared_);
@@ -318,7 +321,6 @@ json node::inspect(std::string_view report) const {
     for (const auto& f : faults_.all(given_.time->steady_ms())) all.push_back(to_json(f));
     return all;
   }
-  if (report == "cluster") return nullptr;
   throw std::out_of_range("a node has no report '" + std::string(report) + "'");
 }
 
@@ -410,7 +412,7 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
     done(std::move(a.refused));
   };
   if (auto why = overload()) return answer_all({std::move(*why), {}, false});
-  auto d = std::make_shared<delivery>(*shared_, delivery_kind::request);
+  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery_kind::request);
   d->to = letter.message.to;
   d->payload = letter.message.payload;
   d->creates = letter.creates;

@@ -15,12 +15,14 @@
 #include <set>
 #include <string>
 
+#include "actors/backups.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/faults.hpp"
+#include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
-#include "actors/store_readers.hpp"
+#include "actors/stored_queries.hpp"
 #include "base/process/gate.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
@@ -64,7 +66,7 @@ struct node_dependencies {
   std::function<void(caf::actor_system&)> by_hand;
 };
 
-class node final : public front_door {
+class node final : public shard_door {
  public:
   using done_handler = std::function<void(std::optional<rejection>)>;
 
@@ -79,12 +81,11 @@ class node final : public front_door {
   /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. A reader that merges the events of
   /// all shards waits for this one until then.
   void skip_to(std::uint64_t next_offset);
-  /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/relay.hpp.
+  /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/arrivals.hpp.
   void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);
   /// Of what this shard has sent.
   void take_receipt(const batch_receipt& r);
 
-  // front_door
   const system_declaration& system() const noexcept override { return *given_.system; }
   void ask(command_request request, answer_handler on_answer) override;
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
@@ -99,6 +100,8 @@ class node final : public front_door {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
+  nlohmann::json health() const override;
+  nlohmann::json cluster_status() const override;
   nlohmann::json inspect(std::string_view report) const override;
   nlohmann::json traces(std::string_view trace_id) const override;
   nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override;

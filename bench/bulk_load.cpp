@@ -23,7 +23,7 @@
 #include <string_view>
 
 #include "actors/node.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/node_store.hpp"

@@ -27,8 +27,6 @@ std::vector<feed_source*> first_shards_of(const std::vector<system_source>& syst
   return all;
 }
 
-front_door& door_of(const system_source& s, std::size_t shard) { return s.door->shards().empty() ? *s.door : *s.door->shards()[shard]; }
-
 }  // namespace
 
 std::vector<std::uint32_t> system_source::led_shards() const {
@@ -132,7 +130,7 @@ void event_feed::count() {
   bool is_whole = true;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
-      const auto& door = door_of(systems_[s], shard);
+      const auto& door = systems_[s].door->shard(shard);
       auto& index = indexes_[s][shard];
       if (door.history().empty()) continue;  // this node has no copy yet
       // Another node is asked only for what its leader has told of: all readers would wait for one that has no leader.
@@ -195,7 +193,7 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
-      goals.emplace_back(&indexes_[s][shard], door_of(systems_[s], shard).next_offset());
+      goals.emplace_back(&indexes_[s][shard], systems_[s].door->shard(shard).next_offset());
   const auto is_reached = [this, goals] {
     const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
     is_indexed_ = is_indexed_ || all;

@@ -303,7 +303,7 @@ void engine::drain(std::function<void()> done) {
   });
 }
 
-net::thread_pool& engine::pool_for(const front_door& door) {
+net::thread_pool& engine::pool_for(const query_port& door) {
   if (!door.queries_wait({})) return *slow;
   std::call_once(began_to_wait_, [this] { waiting_.emplace(settings.remote_query_threads); });
   return waiting_ ? *waiting_ : *slow;

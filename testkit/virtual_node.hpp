@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "actors/node.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "storage/faulty/faulty_store.hpp"
 

@@ -1,6 +1,5 @@
-// Sees to it that the books are counted from committed events, and stored. After a start it reads from the
-// journal what came after the last checkpoint. Runs under the root; losing it loses nothing.
-#include "actors/background/background.hpp"
+#include "actors/background/bookkeeper.hpp"
+
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -22,7 +21,8 @@ struct write_down_now {};
 
 class bookkeeper : public base_actor {
  public:
-  bookkeeper(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared), written_up_to_(shared.books.position()) {}
+  bookkeeper(caf::actor_config& cfg, const bookkeeper_dependencies& shared)
+      : base_actor(cfg), shared_(shared), written_up_to_(shared.books.position()) {}
 
   caf::behavior make_behavior() override {
     // A weak handle: the listener must not keep a stopped bookkeeper alive.
@@ -87,7 +87,7 @@ class bookkeeper : public base_actor {
     shared_.journal.append(std::move(request));
   }
 
-  services& shared_;
+  const bookkeeper_dependencies shared_;
   int listener_ = 0;
   std::uint64_t written_up_to_;
   bool will_write_ = false;
@@ -95,6 +95,8 @@ class bookkeeper : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_bookkeeper(base_actor& parent, services& shared) { return parent.spawn<bookkeeper, caf::monitored>(shared); }
+caf::actor spawn_bookkeeper(base_actor& parent, const bookkeeper_dependencies& shared) {
+  return parent.spawn<bookkeeper, caf::monitored>(shared);
+}
 
 }  // namespace crema::actors

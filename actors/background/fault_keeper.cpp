@@ -1,9 +1,5 @@
-// Carries what comes by a link with a fault, and ends faults whose time has passed. A child of the root, where faults are enabled.
-//
-// Problem: messages between two contexts are to be lost, late, doubled and out of order, while the order of each sender and receiver
-// holds and nothing durable is lost. Solution: while a link has a fault, all that goes by links comes here. What is held up holds up
-// those of the same sender and receiver behind it; what was dropped is sent again a little later, as it still is in the outbox, and
-// asks that were dropped run into their deadline. Killing this actor loses nothing: its deliveries come back.
+#include "actors/background/fault_keeper.hpp"
+
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -11,8 +7,6 @@
 #include <string>
 #include <tuple>
 #include <utility>
-
-#include "actors/background/background.hpp"
 
 namespace crema::actors {
 
@@ -22,7 +16,7 @@ constexpr std::int64_t send_again_after_ms = 200;
 constexpr milliseconds tick_busy{5}, tick_idle{100};
 
 delivery_ptr copy_of(const delivery& d) {
-  auto c = std::make_shared<delivery>(*d.shared, d.kind);
+  auto c = std::make_shared<delivery>(*d.dispatcher, d.kind);
   copy_message(*c, d);
   c->deadline_ms = d.deadline_ms;
   c->sent_us = d.sent_us;
@@ -35,7 +29,7 @@ delivery_ptr copy_of(const delivery& d) {
 
 class fault_keeper : public base_actor {
  public:
-  fault_keeper(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
+  fault_keeper(caf::actor_config& cfg, const fault_keeper_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
     tick();
@@ -103,7 +97,7 @@ class fault_keeper : public base_actor {
       pass(std::move(d));
       return false;
     }
-    shared_.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
+    shared_.spans.mark_fault(command_name(d.what->payload), d.what->to, d.what->trace, hit->fault);
     at.fault = hit->fault;
     at.dropped = false;
     at.due_ms = now + hit->delay_ms;
@@ -184,7 +178,7 @@ class fault_keeper : public base_actor {
     send_after(this, busy ? tick_busy : tick_idle, look_around{});
   }
 
-  services& shared_;
+  const fault_keeper_dependencies shared_;
   lines lines_;
   std::map<link, pair_key> to_be_overtaken_;
   std::multimap<std::int64_t, detoured> lost_;  // asks, by their deadline
@@ -193,6 +187,8 @@ class fault_keeper : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_fault_keeper(base_actor& parent, services& shared) { return parent.spawn<fault_keeper, caf::monitored>(shared); }
+caf::actor spawn_fault_keeper(base_actor& parent, const fault_keeper_dependencies& shared) {
+  return parent.spawn<fault_keeper, caf::monitored>(shared);
+}
 
 }  // namespace crema::actors

@@ -1,6 +1,5 @@
-// What a node does for itself now and then: forgets idempotency keys whose time is over, a few at a time, looks whether the disk has
-// room for more, gives memory back when nothing has happened for a while, and scrubs the store: reads all of it, slowly, so that damage is
-// known before somebody needs what is damaged. Runs under the root; losing it loses nothing.
+#include "actors/background/housekeeper.hpp"
+
 #include <algorithm>
 #include <caf/actor_system_config.hpp>
 #include <cstdint>
@@ -8,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -32,7 +30,7 @@ struct keys_forgotten {
 
 class housekeeper : public base_actor {
  public:
-  housekeeper(caf::actor_config& cfg, services& shared)
+  housekeeper(caf::actor_config& cfg, const housekeeper_dependencies& shared)
       : base_actor(cfg),
         shared_(shared),
         forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::forgotten_key()).value_or(0)) {}
@@ -86,7 +84,7 @@ class housekeeper : public base_actor {
     try {
       const auto entry = storage::decode_idempotency(at.value());
       const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
-      return shared_.forgets_key(entry.at, sequence) ? std::optional(sequence) : std::nullopt;
+      return shared_.ages.has_expired(entry.at, sequence) ? std::optional(sequence) : std::nullopt;
     } catch (const std::exception& e) {
       telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
       return std::nullopt;
@@ -135,7 +133,7 @@ class housekeeper : public base_actor {
     return between_scrubs;
   }
 
-  services& shared_;
+  const housekeeper_dependencies shared_;
   std::string looked_up_to_;       // key of the last entry looked at
   std::uint64_t seen_ = 0;         // where the log ended at the last look
   std::uint64_t forgotten_up_to_;  // the newest record whose key was forgotten
@@ -149,7 +147,7 @@ class housekeeper : public base_actor {
 }  // namespace
 
 // It waits for the disk, so it has a thread of its own, where actors have threads at all.
-caf::actor spawn_housekeeper(base_actor& parent, services& shared) {
+caf::actor spawn_housekeeper(base_actor& parent, const housekeeper_dependencies& shared) {
   const bool by_hand = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
   return by_hand ? parent.spawn<housekeeper, caf::monitored>(shared) : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);
 }

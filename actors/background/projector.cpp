@@ -1,12 +1,11 @@
-// Keeps the views of one context up with the journal: committed records come in batches, rows and the new checkpoint go out in one
-// commit. After a start, or when too much has come at once, it reads from the journal itself, so nothing is ever missed.
+#include "actors/background/projector.hpp"
+
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <string>
 
-#include "actors/background/background.hpp"
 #include "base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/projection.hpp"
@@ -43,7 +42,7 @@ bool took_too_long(const std::exception& e) noexcept {
 
 class projector : public base_actor {
  public:
-  projector(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
+  projector(caf::actor_config& cfg, const projector_dependencies& shared, const context_declaration& context, fence guard,
             std::shared_ptr<projection_failures> failures)
       : base_actor(cfg), shared_(shared), context_(context), guard_(guard), failures_(std::move(failures)) {}
 
@@ -168,8 +167,8 @@ class projector : public base_actor {
     auto own = r.trace;
     own.span_id = {};
     const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
-    shared_.record_span({"view", what, context_.index, r.subject.id, own, r.trace.span_id,
-                         began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
+    shared_.spans.record({"view", what, context_.index, r.subject.id, own, r.trace.span_id,
+                          began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
   }
 
   void write() {
@@ -192,7 +191,7 @@ class projector : public base_actor {
     work();
   }
 
-  services& shared_;
+  const projector_dependencies shared_;
   const context_declaration& context_;
   const fence guard_;
   std::shared_ptr<projection_failures> failures_;
@@ -209,7 +208,7 @@ class projector : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_projector(base_actor& parent, services& shared, const context_declaration& context, fence guard,
+caf::actor spawn_projector(base_actor& parent, const projector_dependencies& shared, const context_declaration& context, fence guard,
                            std::shared_ptr<projection_failures> failures) {
   return parent.spawn<projector, caf::monitored>(shared, context, guard, std::move(failures));
 }

@@ -1,10 +1,10 @@
-// Durable timers: when one is due, its message moves from the timers to its receiver's lane, in one record, and is dispatched.
+#include "actors/background/timers.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <map>
 #include <utility>
 
-#include "actors/background/background.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -18,7 +18,7 @@ struct timers_on_disk {};
 
 class timer_service : public base_actor {
  public:
-  timer_service(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
+  timer_service(caf::actor_config& cfg, const timers_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
     // Behind a round of the journal: what a predecessor fired last is gone from disk by then, and what was set is there. In the directory
@@ -84,7 +84,7 @@ class timer_service : public base_actor {
     while (!due_.empty() && due_.begin()->first.first <= now) {
       const auto m = due_.begin()->second;
       due_.erase(due_.begin());
-      const auto r = shared_.new_record(m->to);
+      const auto r = shared_.records.new_record(m->to);
       r->partition = m->ref.where.partition;
       copy_origin(*r, *m);
       r->compensating = m->compensating;
@@ -108,7 +108,7 @@ class timer_service : public base_actor {
     send_after(this, milliseconds(wait), look{});
   }
 
-  services& shared_;
+  const timers_dependencies shared_;
   std::map<std::pair<std::int64_t, storage::message_id>, stored_message_ptr> due_;  // by the wall clock as it is
   std::int64_t jumped_ms_ = 0;                                                      // of the clock, as due_ knows it
   bool loaded_ = false;
@@ -118,6 +118,8 @@ class timer_service : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_timers(base_actor& parent, services& shared) { return parent.spawn<timer_service, caf::monitored>(shared); }
+caf::actor spawn_timers(base_actor& parent, const timers_dependencies& shared) {
+  return parent.spawn<timer_service, caf::monitored>(shared);
+}
 
 }  // namespace crema::actors

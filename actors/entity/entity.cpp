@@ -18,7 +18,7 @@ constexpr milliseconds look_whether_over_every{100};
 
 }  // namespace
 
-entity::entity(caf::actor_config& cfg, services& shared, identity who, caf::actor supervisor)
+entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor)
     : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {}
 
 caf::behavior entity::make_behavior() {
@@ -121,7 +121,7 @@ void entity::begin(delivery_ptr d) {
     }
   }
   if (shared_.faults.watching() && struck(d)) return;
-  const auto& s = shared_.settings_of(declaration().index);
+  const auto& s = shared_.contexts[declaration().index].settings;
   if (must_arrive(*d) || s.slow_max.count() <= 0) return decide_and_act(std::move(d), nullptr);
   hold_back(std::move(d));
   send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), go_on{});
@@ -167,7 +167,7 @@ void entity::on_caught_up(const std::optional<rejection>& why_not) {
 bool entity::struck(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
-  shared_.mark_fault(command_name(d->payload), d->to, own_span_, hit->fault);
+  shared_.spans.mark_fault(command_name(d->payload), d->to, own_span_, hit->fault);
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
@@ -224,7 +224,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("nobody handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references);
-    const auto g = shared_.circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
+    const auto g = circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
       await_reference_data(d);
@@ -243,6 +243,12 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
     if (so_far && !must_arrive(*d)) d->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(d), e.what());
   }
+}
+
+given entity::circumstances(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const {
+  const auto now = shared_.records.now();
+  const auto& s = shared_.settings;
+  return {now, s.local_time(now), id, is_there, &s.system, replies, &look_up, s.currency};
 }
 
 void entity::report_failure(delivery_ptr d, const std::string& error, bool counts) {
@@ -269,7 +275,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (request.to && receiver->key_of)
       throw std::logic_error("'" + receiver->name + "' is found by a key, not by a number: ask for " + std::string(command) +
                              " without .at()");
-    auto a = std::make_shared<delivery>(shared_, delivery_kind::ask);
+    auto a = std::make_shared<delivery>(shared_.dispatcher, delivery_kind::ask);
     a->to = {receiver->index, request.to.value_or(who_.id), receiver->key_of ? receiver->key_of(request.command) : std::string()};
     if (receiver->key_of) a->to.id = 0;
     a->from = self();
@@ -302,7 +308,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
 // False: the partner lives in this shard.
 bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declared) {
   const auto& receiver = shared_.system.contexts[asked.to.context];
-  if (shared_.shard_of(asked.to, asked.payload) == shared_.settings.place.shard) return false;
+  if (shared_.locations.shard_of(asked.to, asked.payload) == shared_.settings.place.shard) return false;
   if (!declared.only_reads || receiver.key_of)
     throw std::logic_error("'" + declaration().name + "' asks '" + receiver.name + "' for " + std::string(declared.command->name) +
                            ", which lives in another shard; place both by the same value (placed_by, lives_with)");
@@ -324,7 +330,7 @@ void entity::on_seen(const seen_elsewhere& seen) {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
     reference_data::reading references(*shared_.references);
-    const auto g = shared_.circumstances(seen.partner.id, row.has_value(), {}, references);
+    const auto g = circumstances(seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
     if (!decided)
       r.refused = std::move(decided.why());
@@ -415,10 +421,11 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
       storage::address to{p.receiver, who_.id, {}};
       if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
       if (p.to) to.id = p.to(event.data(), meta).value_or(who_.id);
-      auto where = shared_.lane_of(to);
+      auto where = shared_.locations.lane_of(to);
       // A receiver with the sender's own number lives in the same shard.
       if (const auto in = shared_.settings.place; in.shards > 1 && (p.to || receiver.key_of))
-        if (const auto shard = shared_.shard_of(to, command); shard != in.shard) where = storage::lane_to_shard(to.context, shard);
+        if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard)
+          where = storage::lane_to_shard(to.context, shard);
       add(std::move(to), where, std::move(command));
     }
     if (d.compensating) continue;  // nobody is told of a step that never counted
@@ -437,7 +444,7 @@ void entity::release_answer(append_request& request, const delivery_ptr& d) {
                                 resource = stored_row{who_.id, state_.version, state_.fields}] {
     auto own = handling;
     own.span_id = {};
-    this_node->record_span({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
+    this_node->spans.record({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
     this_node->dispatcher.acknowledge(*d);
     if (d->on_answer) d->on_answer({std::nullopt, resource, false});
   });
@@ -523,7 +530,7 @@ void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_
   if (d.kind == delivery_kind::ask) {
     shared_.holds.enter(written->subject, written->hold_ref(), d.from);
     depend_on_own_records(d);
-    shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_, written));
+    shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_.dispatcher, written));
   } else if (d.kind != delivery_kind::request) {
     shared_.dispatcher.acknowledge(d);
   }
@@ -538,14 +545,15 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
   outcome o;
   o.events = std::move(events);
   if (must_arrive(*d)) {
-    record(d, o, {}, shared_.record_time());
+    record(d, o, {}, shared_.records.now());
     return;
   }
-  auto history = std::make_shared<delivery>(shared_, delivery_kind::request);  // it stands in for a caller who gets the refusal instead
+  auto history =
+      std::make_shared<delivery>(shared_.dispatcher, delivery_kind::request);  // it stands in for a caller who gets the refusal instead
   history->acknowledged = true;
   history->to = d->to;
   copy_origin(*history, *d);
-  record(history, o, {}, shared_.record_time());
+  record(history, o, {}, shared_.records.now());
   refuse(d, std::move(why));
 }
 
@@ -566,7 +574,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   append_request request;
   const bool keep_answer = d->idempotency && exists();
   if (d->kind != delivery_kind::request || keep_answer || d->replays != 0 || !o.timers.empty()) {
-    request.record = make_record(*d, shared_.record_time());
+    request.record = make_record(*d, shared_.records.now());
     auto& r = *request.record;
     add_messages(r.messages, *d, o, r.at);
     if (auto why = no_room(*d, r.messages)) {
@@ -611,18 +619,18 @@ void entity::record_wait(const delivery& d) {
   if (d.attempts > 0 || d.returns > 0) return;
   auto own = d.trace;
   own.span_id = {};
-  shared_.record_span({"wait", command_name(d.payload), declaration().index, who_.id, own, d.trace.span_id, d.sent_us, began_us_});
+  shared_.spans.record({"wait", command_name(d.payload), declaration().index, who_.id, own, d.trace.span_id, d.sent_us, began_us_});
 }
 
 void entity::record_handled(const delivery& d, bool failed, std::string_view note) {
-  shared_.record_span(
+  shared_.spans.record(
       {"handle", command_name(d.payload), declaration().index, who_.id, own_span_, d.trace.span_id, began_us_, 0, failed, note});
 }
 
 void entity::record_answered(const delivery& asker, const question& q, bool failed, std::string_view note) {
   auto own = asker.trace;
   own.span_id = q.span_id;
-  shared_.record_span({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note});
+  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note});
 }
 
 }  // namespace crema::actors

@@ -16,13 +16,24 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/faults.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/locator.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/pending_holds.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/reference_data.hpp"
+#include "actors/runtime/span_recorder.hpp"
+#include "actors/settings.hpp"
+#include "base/telemetry/metrics.hpp"
+#include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
-
-/// The way to the entities of one partition, monitored by `parent`: see partition_supervisor.cpp.
-caf::actor spawn_partition_supervisor(base_actor& parent, services& shared, const context_declaration& context, fence guard);
 
 /// An aggregate as its row has it.
 struct aggregate_state {
@@ -61,6 +72,28 @@ struct entity_ended {
   std::uint64_t id = 0, incarnation = 0;
 };
 
+/// One for each node. It outlives all entities.
+struct entity_dependencies {
+  const system_declaration& system;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  fault_board& faults;
+  random_source& random;
+  span_recorder& spans;
+  record_clock& records;
+  const locator& locations;
+  const read_elsewhere& read;
+  const std::shared_ptr<reference_data>& references;
+  bool keeps_creation_times;
+  std::vector<context_status>& contexts;
+  pending_holds& holds;
+  telemetry::counter& rejected_messages;
+  message_dispatcher& dispatcher;
+  actors::directory& directory;
+};
+
 class entity : public base_actor {
  public:
   struct identity {
@@ -70,7 +103,7 @@ class entity : public base_actor {
     fence guard;
     std::shared_ptr<entity_gauge> gauge;
   };
-  entity(caf::actor_config& cfg, services& shared, identity who, caf::actor supervisor);
+  entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor);
 
   caf::behavior make_behavior() override;
   void on_exit() override;
@@ -124,6 +157,7 @@ class entity : public base_actor {
   void go_on_with_slowed();
   std::optional<rejection> precondition(const delivery& d) const;
   void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up = false);
+  given circumstances(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
   void await_reference_data(delivery_ptr d);
   void on_caught_up(const std::optional<rejection>& why_not);
   void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
@@ -166,7 +200,7 @@ class entity : public base_actor {
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 
   // Bytes count here: there is one of these for each active aggregate.
-  services& shared_;
+  const entity_dependencies& shared_;
   identity who_;
   const caf::actor supervisor_;
   aggregate_state& state_ = who_.gauge->state;

@@ -1,8 +1,5 @@
-// Gives each message to its aggregate, and restarts the ones that fail: one supervisor for each partition of a context. Owns no business
-// data: losing it loses nothing.
-//
-// Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
-// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters.
+#include "actors/entity/partition_supervisor.hpp"
+
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <caf/send.hpp>
@@ -80,7 +77,7 @@ class recently_heard {
 // one that is restarted. An actor whose aggregate was passivated is pooled, to become the next one.
 class active_entities {
  public:
-  active_entities(base_actor& owner, services& shared, const context_declaration& context, fence guard)
+  active_entities(base_actor& owner, const partition_supervisor_dependencies& shared, const context_declaration& context, fence guard)
       : owner_(owner), shared_(shared), context_(context), guard_(guard) {}
 
   /// The number of the aggregate that `to` names; a new one where nobody has its key. Throws where the index cannot be read.
@@ -92,7 +89,7 @@ class active_entities {
     std::optional<std::uint64_t> stored;
     if (shared_.store.may_have(storage::table::index, key))
       stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
-    if (!stored) return ids_by_key_[to.key] = shared_.allocate_id(context_.index);
+    if (!stored) return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(shared_.settings.place);
     if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
     return *stored;
   }
@@ -224,7 +221,7 @@ class active_entities {
     if (pooled_.empty()) {
       s.by = {nullptr, ++incarnations_, std::make_shared<entity_gauge>(), 0, true};
       s.by.handle = owner_.home_system().spawn<entity, caf::lazy_init + caf::hidden>(
-          shared_, entity::identity{s.id, s.key, s.by.incarnation, guard_, s.by.gauge}, caf::actor_cast<caf::actor>(&owner_));
+          shared_.entities, entity::identity{s.id, s.key, s.by.incarnation, guard_, s.by.gauge}, caf::actor_cast<caf::actor>(&owner_));
     } else {
       s.by = std::move(pooled_.back());
       pooled_.pop_back();
@@ -288,7 +285,7 @@ class active_entities {
   }
 
   base_actor& owner_;
-  services& shared_;
+  const partition_supervisor_dependencies& shared_;
   const context_declaration& context_;
   const fence guard_;
   std::list<slot> by_use_;                                            // least recently used first
@@ -303,13 +300,14 @@ class active_entities {
 
 class partition_supervisor : public base_actor {
  public:
-  partition_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard)
+  partition_supervisor(caf::actor_config& cfg, const partition_supervisor_dependencies& shared, const context_declaration& context,
+                       fence guard)
       : base_actor(cfg),
         shared_(shared),
         context_(context),
         guard_(guard),
         inbox_(guard.where, shared.first_sequence),
-        entities_(*this, shared, context, guard) {
+        entities_(*this, shared_, context, guard) {
     ++shared_.contexts[context_.index].lanes_closed;
   }
 
@@ -533,7 +531,7 @@ class partition_supervisor : public base_actor {
   // The message is kept for people to see; its asker gets an answer.
   void dead_letter(delivery& d, const std::string& error) {
     ++shared_.contexts[context_.index].dead_letters;
-    const auto r = shared_.new_record(d.to);
+    const auto r = shared_.records.new_record(d.to);
     r->partition = guard_.where.partition;
     copy_origin(*r, d);
     r->dead_lettered = dead_letter_of(d, error, guard_.where, r->at);
@@ -552,7 +550,7 @@ class partition_supervisor : public base_actor {
     shared_.dispatcher.refuse(d, rejection::internal(failure + " It is kept as a dead letter, which an operator may still replay."));
   }
 
-  services& shared_;
+  const partition_supervisor_dependencies shared_;
   const context_declaration& context_;
   const fence guard_;
   inbox inbox_;
@@ -565,7 +563,8 @@ class partition_supervisor : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_partition_supervisor(base_actor& parent, services& shared, const context_declaration& context, fence guard) {
+caf::actor spawn_partition_supervisor(base_actor& parent, const partition_supervisor_dependencies& shared,
+                                      const context_declaration& context, fence guard) {
   return parent.spawn<partition_supervisor, caf::monitored>(shared, context, guard);
 }
 

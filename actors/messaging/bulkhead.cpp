@@ -25,11 +25,11 @@ call_result result_of(rejection_kind refused) noexcept {
 
 class bulkhead : public base_actor {
  public:
-  bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
+  bulkhead(caf::actor_config& cfg, const bulkhead_dependencies& shared, const context_declaration& context)
       : base_actor(cfg),
         shared_(shared),
         context_(context),
-        settings_(shared.settings_of(context.index).bulkhead),
+        settings_(shared.contexts[context.index].settings.bulkhead),
         breaker_(settings_),
         status_(shared.contexts[context.index].bulkhead) {}
 
@@ -194,7 +194,7 @@ class bulkhead : public base_actor {
                    {{"context", context_.name}, {"state", std::string(name_of(seen_))}});
   }
 
-  services& shared_;
+  const bulkhead_dependencies shared_;
   const context_declaration& context_;
   const bulkhead_settings settings_;
   circuit_breaker breaker_;
@@ -212,7 +212,7 @@ class bulkhead : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context) {
+caf::actor spawn_bulkhead(base_actor& parent, const bulkhead_dependencies& shared, const context_declaration& context) {
   return parent.spawn<bulkhead, caf::monitored>(shared, context);
 }
 

@@ -2,11 +2,25 @@
 // circuit breaker. Every ask that passes ends in exactly one of reply, refusal, time-out.
 #pragma once
 
+#include <vector>
+
+#include <crema/declaration.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "base/telemetry/metrics.hpp"
 
 namespace crema::actors {
 
-caf::actor spawn_bulkhead(base_actor& parent, services& shared, const context_declaration& context);
+struct bulkhead_dependencies {
+  const clock& time;
+  telemetry::metrics& metrics;
+  std::vector<context_status>& contexts;
+  message_dispatcher& dispatcher;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_bulkhead(base_actor& parent, const bulkhead_dependencies& shared, const context_declaration& context);
 
 }  // namespace crema::actors

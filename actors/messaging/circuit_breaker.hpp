@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/context_status.hpp"
 #include "actors/settings.hpp"
 
 namespace crema::actors {

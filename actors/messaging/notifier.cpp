@@ -206,7 +206,7 @@ class return_address {
 
 class notifier : public base_actor {
  public:
-  notifier(caf::actor_config& cfg, services& shared, const context_declaration& context, fence guard,
+  notifier(caf::actor_config& cfg, const notifier_dependencies& shared, const context_declaration& context, fence guard,
            std::shared_ptr<notification_sink> sink)
       : base_actor(cfg),
         shared_(shared),
@@ -430,8 +430,8 @@ class notifier : public base_actor {
     if (l.again) --again_in_flight_;
     const auto& m = *l.message;
     const bool delivered = report.is == delivery_report::verdict::delivered;
-    shared_.record_span({"notify", m.payload.type().name, m.to.context, m.to.id, l.span, m.trace.span_id, l.began_us, 0, !delivered,
-                         report.reason, report.http});
+    shared_.spans.record({"notify", m.payload.type().name, m.to.context, m.to.id, l.span, m.trace.span_id, l.began_us, 0, !delivered,
+                          report.reason, report.http});
     if (!delivered) {
       failed_counter_.add();
       return on_failed(std::move(l), report);
@@ -488,7 +488,7 @@ class notifier : public base_actor {
   }
 
   void dead_letter(const letter& l, const std::string& reason) {
-    const auto r = shared_.new_record({context_.index, 0, {}});
+    const auto r = shared_.records.new_record({context_.index, 0, {}});
     copy_origin(*r, *l.message);
     r->consumed = {l.what.ref};
     r->dead_lettered = storage::dead_letter{*l.message, reason, std::max(1U, l.what.tries), r->at};
@@ -504,7 +504,7 @@ class notifier : public base_actor {
   // One record consumes all that were delivered since the last.
   void consume_delivered() {
     if (consuming_ || delivered_.empty()) return;
-    const auto r = shared_.new_record({context_.index, 0, {}});
+    const auto r = shared_.records.new_record({context_.index, 0, {}});
     r->consumed = delivered_;
     consuming_ = true;
     if (!shared_.journal.append_and_tell({.guard = guard_, .record = r, .deferrable = true}, this, consumed{std::exchange(delivered_, {})}))
@@ -522,7 +522,7 @@ class notifier : public base_actor {
     shown.waiting_for_receivers.store(failing_.waiting() + groups_.behind_failed(), std::memory_order_relaxed);
   }
 
-  services& shared_;
+  const notifier_dependencies shared_;
   const storage::history_list histories_{shared_.store};
   const context_declaration& context_;
   const fence guard_;
@@ -547,16 +547,9 @@ class notifier : public base_actor {
 
 }  // namespace
 
-caf::actor spawn_notifier(base_actor& parent, services& shared, const context_declaration& context, fence guard,
+caf::actor spawn_notifier(base_actor& parent, const notifier_dependencies& shared, const context_declaration& context, fence guard,
                           std::shared_ptr<notification_sink> sink) {
   return parent.spawn<notifier, caf::monitored>(shared, context, guard, std::move(sink));
-}
-
-void log_sink::deliver(outgoing_notification n, std::function<void(delivery_report)> done) {
-  telemetry::log_notification(n.id, n.to, n.text, [tell = std::move(done)](bool on_disk) {
-    using verdict = delivery_report::verdict;
-    tell(on_disk ? delivery_report{verdict::delivered} : delivery_report{verdict::try_again, "the log file could not be written"});
-  });
 }
 
 }  // namespace crema::actors

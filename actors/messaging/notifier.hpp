@@ -8,27 +8,46 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <vector>
 
+#include <crema/declaration.hpp>
+#include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/span_recorder.hpp"
+#include "actors/settings.hpp"
+#include "base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
+#include "storage/store.hpp"
 
 namespace crema::actors {
 
-caf::actor spawn_notifier(base_actor& parent, services& shared, const context_declaration& context, fence guard,
-                          std::shared_ptr<notification_sink> sink);
-
-/// Writes notifications to the log: `To. 01033132570` and the text. One is delivered when its line is on disk; where it cannot be
-/// written, or too many lines wait, it is tried again.
-class log_sink final : public notification_sink {
- public:
-  /// On their way at the same time: as many lines as come in one round of the log's writing at a node's full speed, and no more than
-  /// its queue has room for.
-  static constexpr std::uint32_t lines_max = 4096;
-
-  void deliver(outgoing_notification n, std::function<void(delivery_report)> done) override;
+struct notifier_dependencies {
+  const system_declaration& system;
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  telemetry::metrics& metrics;
+  random_source& random;
+  span_recorder& spans;
+  record_clock& records;
+  std::uint64_t first_sequence;
+  std::vector<context_status>& contexts;
+  failed_tries& failed;
+  actors::directory& directory;
 };
+
+/// `parent` monitors it.
+caf::actor spawn_notifier(base_actor& parent, const notifier_dependencies& shared, const context_declaration& context, fence guard,
+                          std::shared_ptr<notification_sink> sink);
 
 }  // namespace crema::actors

@@ -17,7 +17,6 @@ constexpr std::size_t batch_messages_max = 1000, batch_bytes_max = 256U << 10U;
 constexpr milliseconds send_again_after{500};
 
 struct lane_is_on_disk {};
-struct predecessor_is_on_disk {};
 struct look_for_receipt {
   storage::message_id of;
 };
@@ -27,7 +26,7 @@ struct look_for_receipt {
 // A batch or its receipt may be lost. It is sent again, to the leader of that shard, and `arrivals` knows it.
 class relay : public base_actor {
  public:
-  relay(caf::actor_config& cfg, services& shared, fence guard)
+  relay(caf::actor_config& cfg, const relay_dependencies& shared, fence guard)
       : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
 
   caf::behavior make_behavior() override {
@@ -91,7 +90,7 @@ class relay : public base_actor {
 
   void take_receipt(const batch_receipt& r) {
     if (!under_way_ || r.last != under_way_->what.last) return;  // of a batch that was sent again
-    const auto consumption = shared_.new_record({guard_.where.context, 0, {}});
+    const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::move(under_way_->refs);
     if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
     taken_ = r.last;
@@ -99,7 +98,7 @@ class relay : public base_actor {
     send_next();
   }
 
-  services& shared_;
+  const relay_dependencies shared_;
   const fence guard_;
   const shard_id to_;
   storage::message_id taken_;  // the last one that the other shard has
@@ -107,74 +106,10 @@ class relay : public base_actor {
   bool waits_for_disk_ = false, has_more_ = false;
 };
 
-// Takes in what other shards tell the aggregates of this one, each message once: how far each of them has come stands in the same record
-// as the messages. From there they go their way as all others do.
-class arrivals : public base_actor {
- public:
-  arrivals(caf::actor_config& cfg, services& shared) : base_actor(cfg), shared_(shared) {}
-
-  caf::behavior make_behavior() override {
-    shared_.journal.after_durable(this, predecessor_is_on_disk{});
-    return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
-                  [this](const arriving& a) {
-                    if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
-                    try {
-                      take(a);
-                    } catch (const decode_error& e) {
-                      telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
-                                     {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
-                    }
-                  });
-  }
-
-  const char* name() const override { return "crema.arrivals"; }
-
- private:
-  storage::message_id& last_from(shard_id from, std::uint16_t context) {
-    const auto [at, fresh] = last_.try_emplace({from, context});
-    if (fresh) at->second = storage::read_arrivals(*shared_.store.read(), from, context);
-    return at->second;
-  }
-
-  void take(const arriving& a) {
-    const auto& b = a.what;
-    auto& last = last_from(b.from, b.context);
-    append_request request;
-    request.on_durable.push_back(
-        [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
-          receipt.next_sequence = log.durable();
-          done(receipt);
-        });
-    if (b.last <= last) {
-      shared_.journal.append(std::move(request));
-      return;
-    }
-    request.record = shared_.new_record({b.context, 0, {}});
-    request.record->arrived_from = b.from;
-    for (wire::reader in(b.messages); !in.done();) {
-      auto m = storage::decode_message(in, shared_.types);
-      if (m.ref.id <= last) continue;
-      m.first_id = m.ref.id;
-      m.causation = 0;  // this record's: sequences of another shard mean nothing here
-      m.ref.where = shared_.lane_of(m.to);
-      request.record->messages.push_back(std::move(m));
-    }
-    request.not_before = b.last.sequence + 1;  // so that what follows comes later in the events of all shards
-    const auto written = shared_.journal.append(std::move(request));
-    if (!written) return quit();
-    last = b.last;
-    for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
-  }
-
-  services& shared_;
-  bool is_ready_ = false;                                                   // what a predecessor took in is on disk
-  std::map<std::pair<shard_id, std::uint16_t>, storage::message_id> last_;  // that was appended here
-};
-
 }  // namespace
 
-caf::actor spawn_relay(base_actor& parent, services& shared, fence guard) { return parent.spawn<relay, caf::monitored>(shared, guard); }
-
-caf::actor spawn_arrivals(base_actor& parent, services& shared) { return parent.spawn<arrivals, caf::monitored>(shared); }
+caf::actor spawn_relay(base_actor& parent, const relay_dependencies& shared, fence guard) {
+  return parent.spawn<relay, caf::monitored>(shared, guard);
+}
 
 }  // namespace crema::actors

@@ -1,21 +1,28 @@
-// Durable messages between shards: a relay sends one lane of the outbox to another shard, and the actor `arrivals` records it there.
+// Sends durable messages to another shard, where `arrivals` records them.
 #pragma once
 
 #include <functional>
 
 #include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/settings.hpp"
+#include "storage/store.hpp"
 
 namespace crema::actors {
 
-/// `done`: once they are durable here, on any thread. Not called: they have to be sent again, later.
-struct arriving {
-  message_batch what;
-  std::function<void(const batch_receipt&)> done;
+struct relay_dependencies {
+  const runtime_settings& settings;
+  storage::store& store;
+  actors::journal& journal;
+  record_clock& records;
+  const std::function<void(const message_batch&)>& send_to_shard;
+  actors::directory& directory;
 };
 
-caf::actor spawn_relay(base_actor& parent, services& shared, fence guard);
-caf::actor spawn_arrivals(base_actor& parent, services& shared);
+/// `parent` monitors it.
+caf::actor spawn_relay(base_actor& parent, const relay_dependencies& shared, fence guard);
 
 }  // namespace crema::actors

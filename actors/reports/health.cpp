@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/guarded_clock.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -41,7 +42,7 @@ json clock_health(const services& s, const guarded_clock& clock) {
   json j{{"status", "UP"}, {"jumps", now.jumps}};
   if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
   if (now.machine_off_ms != 0) j["machineOffMs"] = now.machine_off_ms;
-  if (const auto ahead = s.last_record_time().ms - clock.wall().ms; ahead > s.settings.clock_jump_min.count()) j["recordsAheadMs"] = ahead;
+  if (const auto ahead = s.records.last().ms - clock.wall().ms; ahead > s.settings.clock_jump_min.count()) j["recordsAheadMs"] = ahead;
   return j;
 }
 
@@ -134,7 +135,7 @@ json circuit_breakers_report(const services& shared) {
   json all = json::object();
   for (const auto& c : shared.system.contexts) {
     const auto& b = shared.contexts[c.index].bulkhead;
-    const auto& s = shared.settings_of(c.index).bulkhead;
+    const auto& s = shared.contexts[c.index].settings.bulkhead;
     all[c.name] = {
         {"state", name_of(b.state.load())},
         {"inFlight", b.in_flight.load()},

@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/runtime/guarded_clock.hpp"
+#include "actors/supervision/services.hpp"
 
 namespace crema::actors {
 

@@ -1,5 +1,5 @@
 // What a node tells operators, as the documents under /actuator have it. Each is made on the caller's thread, from what the actors show
-// of themselves (actors/runtime/services.hpp) and from what is committed.
+// of themselves (actors/supervision/services.hpp) and from what is committed.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/guarded_clock.hpp"
 #include "base/telemetry/trace.hpp"
 #include "storage/journal/causal_tree.hpp"
 #include "storage/journal/record.hpp"

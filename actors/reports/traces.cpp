@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/json.hpp"
 #include "storage/journal/causal_tree.hpp"
 
@@ -174,7 +174,7 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
   std::vector<std::unique_ptr<storage::snapshot>> others(count);
   std::vector<const storage::snapshot*> shards(count, &now);
   for (shard_id s = 0; s < count; ++s)
-    if (s != here) shards[s] = (others[s] = shared.homes->state_of(s).read()).get();
+    if (s != here) shards[s] = (others[s] = shared.locations.homes->state_of(s).read()).get();
   return storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
 }
 

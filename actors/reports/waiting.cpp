@@ -8,7 +8,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -233,7 +233,7 @@ namespace {
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
   if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.home_of) return false;
-  return shared.homes->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
+  return shared.locations.homes->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
 }
 
 }  // namespace
@@ -244,7 +244,7 @@ std::optional<std::string> why_given_up(const services& shared, std::uint64_t id
   if (letter.was == storage::letter_kind::ask) return "it is an ask, whose asker was answered and whose chain was undone.";
   if (!letter.idempotency) return "it is a request without an Idempotency-Key, so nobody knows whether its caller has asked again.";
   const auto now = shared.store.read();
-  if (shared.forgets_key(letter.at, id) || storage::key_may_be_forgotten(*now, id, letter.at))
+  if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id, letter.at))
     return "its Idempotency-Key is older than runtime.idempotencyHours, so nobody knows whether its caller has asked again.";
   if (has_lost_its_key(shared, letter)) return "its caller has asked again under its Idempotency-Key, in another shard.";
   try {

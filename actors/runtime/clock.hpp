@@ -1,22 +1,12 @@
 // Time and randomness come in from here and nowhere else, so that a whole node can run in virtual time.
-// With them, what is reckoned from them alone: the back-off, the guard against a clock that jumps, the ages of records.
 #pragma once
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <deque>
-#include <limits>
-#include <mutex>
-#include <optional>
-#include <string>
 
-#include <crema/record.hpp>
-
-namespace crema::storage {
-class snapshot;
-}
+#include <crema/time.hpp>
 
 namespace crema::actors {
 
@@ -66,65 +56,5 @@ inline std::chrono::milliseconds backoff(std::uint32_t attempt, std::chrono::mil
   const auto whole = std::max<std::int64_t>(1, std::min<std::int64_t>(max.count(), doubled));
   return std::chrono::milliseconds(whole - static_cast<std::int64_t>(random % static_cast<std::uint64_t>(whole / 2 + 1)));
 }
-
-// The wall clock of a node, beside a machine whose clock may jump: as it boots before its time is set, or by a slip of its time server.
-//
-// It follows what is set by a little. A jump it follows only once it has lasted; until then it goes on by the steady clock, so that one
-// wrong reading dates nothing. Thread-safe; a reading costs two clocks and an atomic load.
-class guarded_clock final : public clock {
- public:
-  /// A difference of more than `jump_min` is a jump, and is followed after `settle`.
-  guarded_clock(const clock& machine, std::chrono::milliseconds jump_min, std::chrono::milliseconds settle);
-
-  timestamp wall() const noexcept override;
-  std::int64_t steady_us() const noexcept override { return machine_.steady_us(); }
-  std::int64_t jumped_ms() const noexcept override { return jumped_ms_.load(std::memory_order_relaxed); }
-
-  struct state {
-    std::int64_t machine_off_ms = 0;  ///< how far the machine's clock is ahead of this one: a jump that is not followed yet
-    std::int64_t jumps = 0;           ///< that were followed
-    std::int64_t last_jump_ms = 0;
-    timestamp last_jump_at;  ///< as it was after the jump
-  };
-  state look() const noexcept;
-
- private:
-  static constexpr std::int64_t trusted = std::numeric_limits<std::int64_t>::min();
-
-  const clock& machine_;
-  const std::int64_t jump_min_ms_, settle_ms_;
-  mutable std::atomic<std::int64_t> ahead_ms_;                   // of the steady clock
-  mutable std::atomic<std::int64_t> doubted_since_ms_{trusted};  // by the steady clock
-  mutable std::atomic<std::int64_t> jumped_ms_{0}, jumps_{0}, last_jump_ms_{0}, last_jump_at_ms_{0};
-};
-
-// How old records are, counted in time that a node has worked on the journal, and not by the wall clock: one that is set wrong makes
-// nothing old before its time.
-//
-// Where the journal stood is noted now and then, with the time worked so far. A record is younger than the last note before it.
-// Thread-safe.
-class record_ages {
- public:
-  /// Goes on from what an earlier run has noted. `range`: ages up to this are told apart, to a hundredth of it.
-  record_ages(const clock& time, const storage::snapshot& now, std::chrono::milliseconds range);
-
-  /// Not less than the record's age. What is older than every note has the longest there is.
-  std::chrono::milliseconds at_most(std::uint64_t sequence) const;
-  /// Notes where the journal stands, where that is due: what is to be stored under storage::record_ages_key().
-  std::optional<std::string> note(std::uint64_t next_sequence);
-
- private:
-  struct place {
-    std::uint64_t next_sequence = 0;
-    std::int64_t worked_ms = 0;
-  };
-  std::int64_t worked_ms() const noexcept { return worked_before_ms_ + time_.steady_ms() - began_ms_; }
-
-  const clock& time_;
-  const std::int64_t spacing_ms_, began_ms_;  // began: by the steady clock
-  std::int64_t worked_before_ms_ = 0;
-  mutable std::mutex mutex_;
-  std::deque<place> places_;  // oldest first
-};
 
 }  // namespace crema::actors

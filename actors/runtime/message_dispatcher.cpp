@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "actors/runtime/inbox.hpp"
-#include "actors/runtime/services.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -43,19 +42,19 @@ rejection not_running(const context_declaration& context, const context_status& 
 }  // namespace
 
 delivery::~delivery() {
-  if (!acknowledged) shared->dispatcher.deliver_again(std::move(*this));
+  if (!acknowledged) dispatcher->deliver_again(std::move(*this));
 }
 
 hold_ticket::~hold_ticket() {
-  if (!confirmed_) shared_.dispatcher.undo(ref(), *step_->held);
+  if (!confirmed_) dispatcher_.undo(ref(), *step_->held);
 }
 
 void hold_ticket::confirm() {
   confirmed_ = true;
-  shared_.holds.leave(step_->held->subject, ref());
+  dispatcher_.confirm(ref(), *step_->held);
 }
 
-message_dispatcher::message_dispatcher(services& shared)
+message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared)
     : shared_(shared),
       undone_steps_(shared.metrics.make_counter("crema_steps_undone_total", "Steps of failed chains that were taken back")) {
   for (const auto& c : shared.system.contexts) fed_by_.push_back(receivers_behind(shared.system, c.index));
@@ -73,7 +72,7 @@ void message_dispatcher::count_stored() {
   const auto outbox = now->open(storage::table::outbox);
   for (bool there = outbox->seek({}); there; there = outbox->next()) {
     const auto ref = storage::parse_outbox_key(outbox->key());
-    ++shared_.waiting_in(ref.where);
+    ++waiting_in(ref.where);
     if (wire::reader in(outbox->value()); in.byte() != 0) {
       const auto step = storage::decode_hold(in.rest(), shared_.types);
       shared_.holds.enter(step.subject, ref, {});
@@ -93,7 +92,7 @@ void message_dispatcher::count_compensation(const storage::outbox_ref& ref, cons
 }
 
 const context_declaration* message_dispatcher::without_room(const storage::stored_message& m) const noexcept {
-  const auto waiting = shared_.waiting_in(m.ref.where).load(std::memory_order_relaxed);
+  const auto waiting = waiting_in(m.ref.where).load(std::memory_order_relaxed);
   if (waiting >= static_cast<std::int64_t>(shared_.settings.outbox_max)) return &shared_.system.contexts[m.to.context];
   if (m.ref.where.partition >= storage::first_leaving_partition) return nullptr;  // a notification, or another shard's matter
   for (const auto context : fed_by_[m.to.context])
@@ -115,7 +114,7 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // it had arrived, and comes back from its receiver
   if (!must_arrive(*d)) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
-      shared_.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
+      shared_.spans.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
       refuse(*d,
              rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
       return true;
@@ -129,7 +128,7 @@ bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
 }
 
 void message_dispatcher::hand_over(delivery_ptr d) {
-  if (const auto handle = shared_.directory.partition(shared_.lane_of(d->to)).get()) return send_to(handle, std::move(d));
+  if (const auto handle = shared_.directory.partition(shared_.locations.lane_of(d->to)).get()) return send_to(handle, std::move(d));
   switch (d->kind) {
     case delivery_kind::request:
     case delivery_kind::ask: refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context])); break;
@@ -139,14 +138,14 @@ void message_dispatcher::hand_over(delivery_ptr d) {
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
-  auto d = std::make_shared<delivery>(shared_, delivery_kind::message);
+  auto d = std::make_shared<delivery>(*this, delivery_kind::message);
   copy_message(*d, m);
   d->ref = m.ref;
   return d;
 }
 
 void message_dispatcher::dispatch(const storage::stored_message& m) {
-  ++shared_.waiting_in(m.ref.where);
+  ++waiting_in(m.ref.where);
   if (storage::leaves_for(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), more_leaves{});
   if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due
   if (m.due_ms <= 0 && m.ref.where.partition != storage::notification_partition) return deliver(delivery_of(m));
@@ -161,11 +160,11 @@ void message_dispatcher::compensated(const storage::outbox_ref& ref) {
 
 void message_dispatcher::count_consumed(const committed_batch& done) noexcept {
   for (const auto& r : done.records)
-    if (!r->consumed.empty()) shared_.waiting_in(r->consumed.front().where) -= static_cast<std::int64_t>(r->consumed.size());
+    if (!r->consumed.empty()) waiting_in(r->consumed.front().where) -= static_cast<std::int64_t>(r->consumed.size());
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, const storage::hold& step) {
-  auto d = std::make_shared<delivery>(shared_, delivery_kind::undo);
+  auto d = std::make_shared<delivery>(*this, delivery_kind::undo);
   d->to = d->from = step.subject;
   d->payload = step.undo;
   d->causation = ref.id.sequence;
@@ -210,7 +209,7 @@ void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
     why = node_is_stopping();  // whatever the rules said, another node may know better
   if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return d.on_answer({std::move(why), {}, false});
   // Stands in for the delivery: where the journal lets go of it, it comes back and its caller is told that the node stops.
-  auto waiting = std::make_shared<delivery>(shared_, delivery_kind::request);
+  auto waiting = std::make_shared<delivery>(*this, delivery_kind::request);
   waiting->to = d.to;
   waiting->on_answer = std::move(d.on_answer);
   append_request barrier;
@@ -245,7 +244,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
 
 void message_dispatcher::park(delivery_ptr d) {
   const std::lock_guard lock(parked_mutex_);
-  parked_[shared_.lane_of(d->to)].push_back(std::move(d));
+  parked_[shared_.locations.lane_of(d->to)].push_back(std::move(d));
 }
 
 std::vector<delivery_ptr> message_dispatcher::unpark(storage::lane where) {

@@ -11,9 +11,11 @@
 #include <thread>
 #include <utility>
 
+#include "actors/backups.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/reference_data.hpp"
-#include "actors/store_readers.hpp"
+#include "actors/stored_feed.hpp"
+#include "actors/stored_queries.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
@@ -77,7 +79,7 @@ class clustered_shard final : public deployment {
         door_(door_parts_of()) {}
   ~clustered_shard() override { stop(); }
 
-  front_door& door() noexcept override { return door_; }
+  shard_door& door() noexcept override { return door_; }
   std::vector<feed_source*> feeds() override { return {&feed_}; }
   void start() override {
     storage::check_currency(*host_.state().read(), parts_.runtime.currency);  // a follower serves pages, and may lead at any time
@@ -243,7 +245,7 @@ class sharded_system final : public deployment {
     links_ = std::make_shared<cluster::shared_links>(p.cluster.links, owner, shards);
     homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards,
                                               system.contexts.size());
-    std::vector<front_door*> doors;
+    std::vector<shard_door*> doors;
     for (shard_id shard = 0; shard < shards; ++shard) {
       shard_parts of_shard{p};
       of_shard.cluster.name = name;

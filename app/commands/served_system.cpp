@@ -12,9 +12,10 @@
 #include <thread>
 
 #include <crema/declaration.hpp>
+#include "actors/messaging/log_sink.hpp"
 #include "actors/messaging/notifier.hpp"
 #include "actors/node.hpp"
-#include "actors/store_readers.hpp"
+#include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
 #include "app/commands/clustered_system.hpp"
 #include "app/commands/systems.hpp"

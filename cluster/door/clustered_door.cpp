@@ -34,7 +34,7 @@ rejection clustered_door::ask_elsewhere() const {
   return rejection::stopped("Only the node that leads knows this: ask '" + leader + "'.");
 }
 
-std::shared_ptr<front_door> clustered_door::leader_here() const {
+std::shared_ptr<shard_door> clustered_door::leader_here() const {
   auto here = desk_->leader().here;
   if (!here) throw query_refused(ask_elsewhere());
   return here;
@@ -53,14 +53,14 @@ bool clustered_door::live() const noexcept {
   return !here || here->live();
 }
 
+nlohmann::json clustered_door::health() const {
+  const auto here = desk_->leader().here;
+  auto all = here ? here->health() : nlohmann::json::object();
+  all["cluster"] = parts_.host.status();
+  return all;
+}
+
 nlohmann::json clustered_door::inspect(std::string_view report) const {
-  if (report == "cluster") return parts_.host.status();
-  if (report == "health") {
-    const auto here = desk_->leader().here;
-    auto all = here ? here->inspect(report) : nlohmann::json::object();
-    all["cluster"] = parts_.host.status();
-    return all;
-  }
   auto all = leader_here()->inspect(report);
   if (report == "faults")
     for (auto& f : faults_->all()) all.push_back(std::move(f));

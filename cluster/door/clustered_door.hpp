@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "actors/store_readers.hpp"
+#include "actors/stored_queries.hpp"
 #include "cluster/door/command_desk.hpp"
 #include "cluster/door/node_faults.hpp"
 #include "cluster/door/node_requests.hpp"
@@ -73,7 +73,7 @@ struct door_parts {
   shard_reader* reader = nullptr;                                   ///< on which `queries` are; null: this node always has a replica
 };
 
-class clustered_door final : public front_door {
+class clustered_door final : public shard_door {
  public:
   explicit clustered_door(door_parts parts);
 
@@ -82,7 +82,6 @@ class clustered_door final : public front_door {
   const std::shared_ptr<node_requests>& requests() const noexcept { return requests_; }
   const std::shared_ptr<node_faults>& faults_between_nodes() const noexcept { return faults_; }
 
-  // front_door
   const system_declaration& system() const noexcept override { return parts_.system; }
   void ask(command_request request, answer_handler on_answer) override { desk_->ask(std::move(request), std::move(on_answer)); }
   bool may_lag() const noexcept override { return true; }
@@ -106,6 +105,8 @@ class clustered_door final : public front_door {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.host.subscribe(std::move(wake)); }
   bool ready() const noexcept override;
   bool live() const noexcept override;
+  nlohmann::json health() const override;
+  nlohmann::json cluster_status() const override { return parts_.host.status(); }
   /// Of what only the leader's actors know, elsewhere: query_refused, which says where to ask.
   nlohmann::json inspect(std::string_view report) const override;
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
@@ -124,7 +125,7 @@ class clustered_door final : public front_door {
 
  private:
   bool is_elsewhere() const noexcept { return parts_.reader != nullptr && !parts_.reader->is_here(); }
-  std::shared_ptr<front_door> leader_here() const;
+  std::shared_ptr<shard_door> leader_here() const;
   rejection ask_elsewhere() const;
 
   const door_parts parts_;

@@ -28,7 +28,7 @@ namespace crema::cluster {
 struct leadership {
   std::uint64_t term = 0;
   std::string node;                  ///< its name; empty: none is known
-  std::shared_ptr<front_door> here;  ///< it is this one, and its actors run
+  std::shared_ptr<shard_door> here;  ///< it is this one, and its actors run
 
   /// False also where its lead ends in that term, and nobody has the next one yet.
   bool leads_here_in(std::uint64_t t) const noexcept { return here != nullptr && term == t; }

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/store_readers.hpp"
+#include "actors/stored_queries.hpp"
 #include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"

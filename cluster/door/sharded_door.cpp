@@ -82,12 +82,6 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
   return all;
 }
 
-rejection sharded_door::of_one_shard() const {
-  return rejection::invalid("shard", "This system has " + std::to_string(count()) +
-                                         " shards, and only the leader of each knows this: add ?shard=0 to " + std::to_string(count() - 1) +
-                                         ".");
-}
-
 // What may live anywhere goes where its key says, so that a repeated request finds its answer there.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
@@ -188,14 +182,14 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
 }
 
 result<page> sharded_door::list(collection_ref from, const page_request& request) const {
-  return merged(request, request.sort, [&](const front_door& s, const page_request& wanted) { return s.list(from, wanted); });
+  return merged(request, request.sort, [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); });
 }
 
 result<page> sharded_door::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {
   auto order = request.sort;
   if (order.empty() && finder.up_to) order = {{finder.fields.back(), false}};
-  return merged(request, order, [&](const front_door& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); });
+  return merged(request, order, [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); });
 }
 
 // As the shard has them, with offsets of the whole.
@@ -262,20 +256,20 @@ bool sharded_door::live() const noexcept {
   return std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->live(); });
 }
 
-nlohmann::json sharded_door::inspect(std::string_view report) const {
-  if (report != "health" && report != "cluster") throw query_refused(of_one_shard());
-  if (report == "health") {
-    nlohmann::json all;
-    for (std::size_t shard = 0; shard < count(); ++shard) {
-      const auto of_shard = shards_[shard]->inspect(report);
-      for (const auto& [name, component] : of_shard.items())
-        if (name != "cluster") all[name + " of shard " + std::to_string(shard)] = component;
-    }
-    all["cluster"] = inspect("cluster");
-    return all;
+nlohmann::json sharded_door::health() const {
+  nlohmann::json all;
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    const auto of_shard = shards_[shard]->health();
+    for (const auto& [name, component] : of_shard.items())
+      if (name != "cluster") all[name + " of shard " + std::to_string(shard)] = component;
   }
+  all["cluster"] = cluster_status();
+  return all;
+}
+
+nlohmann::json sharded_door::cluster_status() const {
   std::vector<nlohmann::json> of_each;
-  for (auto* const s : shards_) of_each.push_back(s->inspect(report));
+  for (auto* const s : shards_) of_each.push_back(s->cluster_status());
   return show_together(of_each);
 }
 

@@ -23,7 +23,7 @@ namespace crema::cluster {
 class sharded_door final : public front_door {
  public:
   struct parts {
-    std::vector<front_door*> shards;        ///< their doors, which outlive this one
+    std::vector<shard_door*> shards;        ///< their doors, which outlive this one
     std::uint64_t rows_max = 0;             ///< so many of each shard are looked at for one page
     std::uint64_t seed = 0;                 ///< random
     const storage::homes* homes = nullptr;  ///< null where each number says where it lives
@@ -37,10 +37,10 @@ class sharded_door final : public front_door {
   };
   explicit sharded_door(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
-  std::span<front_door* const> shards() const noexcept override { return shards_; }
-  front_door& home_of(std::uint16_t context, std::uint64_t id) override { return door_of(context, id); }
+  std::span<shard_door* const> shards() const noexcept override { return shards_; }
+  shard_door& shard(std::size_t number) noexcept override { return *shards_[number]; }
+  shard_door& home_of(std::uint16_t context, std::uint64_t id) override { return door_of(context, id); }
 
-  // front_door
   const system_declaration& system() const noexcept override { return shards_.front()->system(); }
   void ask(command_request request, answer_handler on_answer) override;
   bool may_lag() const noexcept override { return true; }
@@ -61,38 +61,28 @@ class sharded_door final : public front_door {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
-  /// "health" and "cluster". Throws query_refused for what is at the shards' doors.
-  nlohmann::json inspect(std::string_view report) const override;
+  nlohmann::json health() const override;
+  nlohmann::json cluster_status() const override;
   nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
-  nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override {
-    return door_of(context, id).causal_tree(context, id);
-  }
-  nlohmann::json holds(std::optional<std::uint16_t> /*context*/) const override { throw query_refused(of_one_shard()); }
-  nlohmann::json outbox(std::optional<std::uint16_t> /*context*/) const override { throw query_refused(of_one_shard()); }
   std::string metrics() const override { return shards_.front()->metrics(); }
-  void switch_context(std::string_view, bool, std::function<void(std::optional<rejection>)> done) override { done(of_one_shard()); }
-  void resolve_dead_letter(std::uint64_t, bool, std::function<void(std::optional<rejection>)> done) override { done(of_one_shard()); }
-  result<nlohmann::json> add_fault(const nlohmann::json&) override { return of_one_shard(); }
-  std::size_t remove_faults(std::optional<std::uint64_t>) override { throw query_refused(of_one_shard()); }
   /// A directory for each shard in the one that is wanted. `restore` takes what is before one moment of all.
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:
   std::size_t count() const noexcept { return shards_.size(); }
-  front_door& door_of(std::uint16_t context, std::uint64_t id) const {
+  shard_door& door_of(std::uint16_t context, std::uint64_t id) const {
     return *shards_[parts_.homes != nullptr ? parts_.homes->of(context, id) : id % count()];
   }
   /// Its number may say nothing, whatever it is the number of.
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
-  rejection of_one_shard() const;
   template <class Ask>
   result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const parts parts_;
-  const std::vector<front_door*>& shards_ = parts_.shards;
+  const std::vector<shard_door*>& shards_ = parts_.shards;
   actors::random_source random_;
 };
 

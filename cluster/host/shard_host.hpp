@@ -43,6 +43,7 @@
 #include "cluster/door/shard_reader.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "cluster/host/host_messages.hpp"
+#include "cluster/host/leader_lease.hpp"
 #include "cluster/host/leader_pacing.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/membership.hpp"
@@ -59,7 +60,7 @@ inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
 /// A shard's actors, while this node leads it.
 struct running_actors {
-  std::shared_ptr<front_door> door;
+  std::shared_ptr<shard_door> door;
   std::function<void()> stop;  ///< afterwards the door refuses
 };
 

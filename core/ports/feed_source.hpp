@@ -1,5 +1,5 @@
 // The port through which the event feed (feed/) reaches one shard: its durable events, and notes that the feed keeps in the same
-// store. actors/store_readers.* implements it.
+// store. actors/stored_feed.* implements it.
 //
 // Thread-safe. Reads run on the caller's thread, may wait for the disk, and throw what the store throws.
 #pragma once

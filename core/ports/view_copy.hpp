@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include <crema/declaration.hpp>
-#include "core/ports/front_door.hpp"
+#include "core/stored.hpp"
 
 namespace crema {
 

@@ -130,7 +130,7 @@ std::int32_t broker_id(std::string_view name) noexcept {
 // Of the shard's replicas, as this node knows them. Null: the node stands alone.
 tree status_of(const feed::event_feed& events, std::uint32_t shard) {
   auto& whole = *events.systems().front().door;
-  return whole.others() == nullptr ? tree() : (whole.shards().empty() ? whole : *whole.shards()[shard]).inspect("cluster");
+  return whole.others() == nullptr ? tree() : whole.shard(shard).cluster_status();
 }
 
 bool votes(const tree& member) { return member.at("role") == "leader" || member.at("role") == "follower"; }
@@ -174,8 +174,7 @@ void with_nodes(const request_ptr& r) {
   const auto finish = [r](const std::vector<node_answer>& of_others) {
     if (const auto nodes = nodes_in(r->at.events, of_others); !nodes.front().address.empty()) Answer(*r, nodes);  // else it has stopped
   };
-  auto& whole = *r->at.events.systems().front().door;
-  auto& door = whole.shards().empty() ? whole : *whole.shards().front();
+  auto& door = r->at.events.systems().front().door->shard(0);
   if (door.others() == nullptr) return finish({});
   const auto post = r->at.events.poster();
   const auto ask = [finish, post, &door] {

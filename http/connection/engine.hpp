@@ -104,7 +104,7 @@ class engine : public std::enable_shared_from_this<engine> {
   request_telemetry recorder;
   std::optional<net::thread_pool> slow{std::in_place, 1};
   /// Where a query that is not for an io thread runs: there, or, if it waits for other nodes, beside others that do.
-  net::thread_pool& pool_for(const front_door& door);
+  net::thread_pool& pool_for(const query_port& door);
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
 

@@ -114,7 +114,7 @@ std::optional<problem> take_idempotency_key(const request& r, const json& body, 
 }
 
 // If-Match → the one version that the command may meet. A resource that is not there is 404 without this condition as well.
-std::optional<problem> take_if_match(const front_door& door, const resource_entry& entry, const request& r, command_request& command) {
+std::optional<problem> take_if_match(const query_port& door, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_match);
   if (!tags) return unreadable_tags("If-Match");
   if (tags->any) return std::nullopt;
@@ -130,7 +130,7 @@ std::optional<problem> take_if_match(const front_door& door, const resource_entr
 }
 
 // If-None-Match → the command may meet no version at all (*), or none of these.
-std::optional<problem> take_if_none_match(const front_door& door, const resource_entry& entry, const request& r, command_request& command) {
+std::optional<problem> take_if_none_match(const query_port& door, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_none_match);
   if (!tags) return unreadable_tags("If-None-Match");
   const auto present = door.get(entry.ref, *command.id);

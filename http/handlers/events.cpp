@@ -141,7 +141,7 @@ feed::completion without_content(const feed_answer_ptr& answer) {
 
 // On the feed's thread of the node that coordinates. `r` is what another node is asked.
 operation_plan at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
-  auto& first = s.door.shards().empty() ? s.door : *s.door.shards().front();
+  auto& first = s.door.shard(0);
   if (is_answered_elsewhere(first, r)) return ask_leader(first, r, s.base(r));
   return operation_plan{[&s, work = std::move(work)](std::function<void(make_response)> done) {
     s.topics->post([work, answer = std::make_shared<feed_answer>(std::move(done))] { work(answer); });
@@ -289,8 +289,8 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
     if (const auto refused = refuse_events(s, *c, {})) return render(*refused, c->r);
   auto& door = s.door.home_of(entry.ref.index, id);
   if (is_answered_elsewhere(door, c->r)) return ask_leader(door, c->r, s.base(c->r));
-  return background_plan{[&s, c, &entry, id] {
-    const auto tree = s.door.causal_tree(entry.ref.index, id);
+  return background_plan{[&door, c, &entry, id] {
+    const auto tree = door.causal_tree(entry.ref.index, id);
     return tree.is_null() ? render(no_such_resource(), c->r) : json_document(tree);
   }};
 }
@@ -330,8 +330,7 @@ action delete_group(const site& s, const call_ptr& c) {
 // Nodes ask each other for this, too: feed/kafka/requests.cpp.
 action answer_kafka(const site& s, const call_ptr&) {
   json told{{"address", ""}, {"node", ""}, {"leads", json::array()}, {"topics", json::array()}};
-  if (s.door.others() != nullptr)
-    told["node"] = (s.door.shards().empty() ? s.door : *s.door.shards().front()).inspect("cluster").at("node");
+  if (s.door.others() != nullptr) told["node"] = s.door.shard(0).cluster_status().at("node");
   if (s.topics != nullptr) {
     const auto system = system_in_feed(s);
     told["address"] = s.topics->kafka_address();

@@ -91,7 +91,7 @@ operation_plan ask_leader(front_door& door, const request& r, std::string base);
 action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path);
 /// The spans of all nodes: a request's own is where it was sent, those of the actors are where they run.
 operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id);
-/// `found`: as front_door::traces has it.
+/// `found`: as node_operations::traces has it.
 response show_spans(const nlohmann::json& found, const request& r);
 /// What another node asks. On a thread that may wait.
 void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done);

@@ -69,7 +69,7 @@ action answer_page(const site& s, const call_ptr& c) { return s.files.answer(c->
 bool is_down(const json& component) { return component.is_object() && component.value("status", "UP") == "DOWN"; }
 
 json health_components(const site& s, const request& r) {
-  auto components = s.door.inspect("health");
+  auto components = s.door.health();
   if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
   if (refuse_operator(s, r))  // others may only know whether it is well
     for (auto& component : components) component = {{"status", component.value("status", "UP")}};
@@ -109,22 +109,22 @@ action answer_permissions(const site& s, const call_ptr&) {
   return json_document(json{{"asked", s.people.asks()}, {"collections", permissions_of(s.door.system())}});
 }
 
-// front_door::inspect() with the end of the path.
-action inspect(const site& s, const call_ptr& c) { return json_document(s.door.inspect((*c)[1])); }
+// shard_operations::inspect() with the end of the path.
+action inspect(const site& s, const call_ptr& c) { return json_document(s.shard().inspect((*c)[1])); }
 
 action answer_cluster(const site& s, const call_ptr& c) {
-  const auto document = s.door.inspect("cluster");
+  const auto document = s.door.cluster_status();
   return document.is_null() ? not_found(c->r, "This node stands alone; cluster.node makes it one of several.") : json_document(document);
 }
 
-action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (front_door::*waiting)(std::optional<std::uint16_t>) const) {
+action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (shard_operations::*waiting)(std::optional<std::uint16_t>) const) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.door.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, waiting, context] { return json_document((s.door.*waiting)(context)); }};
+  return background_plan{[&s, waiting, context] { return json_document((s.shard().*waiting)(context)); }};
 }
 
-action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::holds); }
-action answer_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &front_door::outbox); }
+action answer_holds(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::holds); }
+action answer_outbox(const site& s, const call_ptr& c) { return answer_waiting(s, c, &shard_operations::outbox); }
 
 action answer_traces(const site& s, const call_ptr& c) {
   const auto trace_id = c->size() == 2 ? std::string() : (*c)[2];
@@ -171,7 +171,7 @@ action switch_context(const site& s, const call_ptr& c) {
   const bool running = what == "start";
   if (!running && what != "stop") return not_found(c->r);
   if (s.door.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
-  return operate([&s, name, running](auto done) { s.door.switch_context(name, running, std::move(done)); },
+  return operate([&s, name, running](auto done) { s.shard().switch_context(name, running, std::move(done)); },
                  json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
 }
 
@@ -184,14 +184,14 @@ std::optional<node_change> change_named(std::string_view name) {
 action change_node(const site& s, const call_ptr& c) {
   const auto what = c->size() == 3 ? node_change::remove : change_named((*c)[3]);
   if (!what) return not_found(c->r);
-  return operate([&s, name = (*c)[2], what = *what](auto done) { s.door.change_node(name, what, std::move(done)); }, response{204});
+  return operate([&s, name = (*c)[2], what = *what](auto done) { s.shard().change_node(name, what, std::move(done)); }, response{204});
 }
 
 action resolve_dead_letter(const site& s, const call_ptr& c) {
   const bool replay = c->size() == 4;
   const auto id = parse_id((*c)[2]);
   if (!id) return not_found(c->r, "There is no such dead letter.");
-  return operate([&s, id = *id, replay](auto done) { s.door.resolve_dead_letter(id, replay, std::move(done)); },
+  return operate([&s, id = *id, replay](auto done) { s.shard().resolve_dead_letter(id, replay, std::move(done)); },
                  replay ? json_document(json{{"id", *id}, {"replayed", true}}) : response{204});
 }
 
@@ -212,7 +212,7 @@ response add_fault(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
-  const auto added = s.door.add_fault(std::get<json>(parsed));
+  const auto added = s.shard().add_fault(std::get<json>(parsed));
   if (!added) return render(added.why(), r);
   auto answer = json_response(201, dump_json(*added));
   auto location = s.base(r) + "/actuator/faults/" + dump_json(added->at("id"));
@@ -223,15 +223,15 @@ response add_fault(const site& s, const call_ptr& c) {
 
 action answer_faults(const site& s, const call_ptr& c) {
   if (c->r.verb == method::post) return add_fault(s, c);
-  if (c->r.verb == method::remove) return json_document(json{{"removed", s.door.remove_faults({})}});
-  return json_document(s.door.inspect("faults"));
+  if (c->r.verb == method::remove) return json_document(json{{"removed", s.shard().remove_faults({})}});
+  return json_document(s.shard().inspect("faults"));
 }
 
 action answer_fault(const site& s, const call_ptr& c) {
   const auto id = parse_id((*c)[2]);
-  if (id && c->r.verb == method::remove && s.door.remove_faults(id) > 0) return response{204};
+  if (id && c->r.verb == method::remove && s.shard().remove_faults(id) > 0) return response{204};
   if (id && c->r.verb != method::remove)
-    for (const auto& f : s.door.inspect("faults"))
+    for (const auto& f : s.shard().inspect("faults"))
       if (f.at("id") == *id) return json_document(f);
   return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
 }
@@ -243,7 +243,7 @@ action make_zombie(const site& s, const call_ptr& c) {
     // Faults belong to actors, so with several shards it takes one that this node leads.
     const auto shards = s.door.shards();
     const auto led_here = std::ranges::find_if(shards, [&](const auto* shard) { return !is_answered_elsewhere(*shard, c->r); });
-    auto& door = shards.empty() ? s.door : led_here != shards.end() ? **led_here : *shards.front();
+    auto& door = led_here != shards.end() ? **led_here : s.door.shard(0);
     const auto added = door.add_fault({{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}});
     if (!added) return render(added.why(), c->r);
   }

@@ -118,6 +118,8 @@ struct site {
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
   mutable std::string openapi;
 
+  /// For the handlers of paths that a leader answers: they are given the site of one shard.
+  shard_operations& shard() const noexcept { return door.shard(0); }
   bool ready() const noexcept { return door.ready() && !is_draining; }
   /// What links begin with, as this client knows the system.
   std::string base(const request& r) const { return base_url(r, prefix); }

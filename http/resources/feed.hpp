@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/json.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/query_port.hpp"
 
 namespace crema::http {
 
@@ -15,13 +15,13 @@ void append_event(std::string& out, const system_declaration& system, const stor
 
 /// A line of NDJSON, or an SSE event whose id is the history and the offset. It has no "event:" line, so that one onmessage handler sees
 /// every type.
-void append_feed_entry(std::string& out, const front_door& door, const stored_event& e, bool sse, time_form times = time_form::basic);
+void append_feed_entry(std::string& out, const query_port& door, const stored_event& e, bool sse, time_form times = time_form::basic);
 
 /// "0123456789abcdef-17": an offset behind its history.
-std::string place_of(const front_door& door, std::uint64_t offset);
+std::string place_of(const query_port& door, std::uint64_t offset);
 
 /// An SSE event "reset": why the follower's place is lost, and which history there is. The browser's last id stays, so that a page that
 /// does not listen to it is told again and does not take old events for new ones.
-void append_feed_reset(std::string& out, const front_door& door, const std::string& why);
+void append_feed_reset(std::string& out, const query_port& door, const std::string& why);
 
 }  // namespace crema::http

@@ -11,7 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "core/ports/front_door.hpp"
+#include "core/ports/query_port.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

@@ -11,7 +11,7 @@
 
 #include <crema/result.hpp>
 #include "core/json.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/query_port.hpp"
 #include "core/stored.hpp"
 #include "http/message/message.hpp"
 #include "http/resources/routes.hpp"

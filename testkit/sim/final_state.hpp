@@ -19,7 +19,7 @@ namespace crema::sim {
 struct final_state {
   const system_declaration& system;
   const system_settings& settings;
-  const front_door& door;
+  const shard_door& door;
   const storage::store& store;
   std::vector<storage::journal_record> journal;
   const std::vector<asked>& requests;

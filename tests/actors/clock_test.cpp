@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "actors/runtime/guarded_clock.hpp"
+#include "actors/runtime/record_ages.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "testkit/virtual_node.hpp"

@@ -232,12 +232,12 @@ TEST_CASE(
   CHECK(beyond->answer->refused->detail.find("data.reserveBytes") != std::string::npos);
   CHECK_FALSE(n.node().ready());
   CHECK(n.node().live());
-  CHECK(n.node().inspect("health")["storage"]["status"] == "DOWN");
+  CHECK(n.node().health()["storage"]["status"] == "DOWN");
   n.run_until_idle();
   CHECK(under_way->ok());
   plan->leave_room(true);
   CHECK(n.node().ready());
-  CHECK(n.node().inspect("health")["storage"]["status"] == "UP");
+  CHECK(n.node().health()["storage"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   check_accounts(n);
   check_at_rest(n);

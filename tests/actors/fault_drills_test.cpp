@@ -394,7 +394,7 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   until(20'000);
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
   CHECK(n.shared().time.jumped_ms() > 0);
-  CHECK(n.node().inspect("health")["clock"]["jumps"] == 1);
+  CHECK(n.node().health()["clock"]["jumps"] == 1);
   CHECK(fired(n, id) == 1);
   heal(n);
   until(99'000);
@@ -408,8 +408,8 @@ TEST_CASE("faults: given a wall clock that jumps ahead and back again, then time
   CHECK(rang(",second,") == 1);
   // What was dated ahead dates nothing behind it.
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
-  CHECK(n.shared().last_record_time() == n.clock().wall());
-  CHECK_FALSE(n.node().inspect("health")["clock"].contains("recordsAheadMs"));
+  CHECK(n.shared().records.last() == n.clock().wall());
+  CHECK_FALSE(n.node().health()["clock"].contains("recordsAheadMs"));
   check_at_rest(n);
 }
 

@@ -66,14 +66,14 @@ TEST_CASE("notifier: given more receivers than places who take nothing for now, 
   tell(n, "bad", 0, 10);
   tell(n, "good", 0, 5);
   CHECK(told(n) == std::vector<std::string>{"good0", "good1", "good2", "good3", "good4"});
-  CHECK(n.node().inspect("health")["notifications"]["failingReceivers"] == 10);
+  CHECK(n.node().health()["notifications"]["failingReceivers"] == 10);
   n.advance(milliseconds(300));
   tell(n, "good", 5, 6);
   CHECK(told(n).back() == "good5");
   n.sink->answers = nullptr;
   n.advance(milliseconds(1000));
   CHECK(told(n).size() == 16);
-  CHECK(n.node().inspect("health")["notifications"]["failingReceivers"] == 0);
+  CHECK(n.node().health()["notifications"]["failingReceivers"] == 0);
   check_at_rest(n);
 }
 
@@ -195,8 +195,8 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   n.run_until_idle();
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 4);
-  CHECK(n.node().inspect("health")["outbox"]["status"] == "DOWN");
-  CHECK(n.node().inspect("health")["outbox"]["full"] == nlohmann::json{"desk"});
+  CHECK(n.node().health()["outbox"]["status"] == "DOWN");
+  CHECK(n.node().health()["outbox"]["full"] == nlohmann::json{"desk"});
   const auto refused = n.ask("account", {}, deposit{1, "to bad9: hello"});
   REQUIRE(refused.refused);
   CHECK(refused.refused->kind == rejection_kind::overloaded);
@@ -204,7 +204,7 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   CHECK_FALSE(n.ask("account", 1, transfer{1, "t", "l"}).refused);
   n.sink->failures_left = 0;
   n.advance(milliseconds(300));
-  CHECK(n.node().inspect("health")["outbox"]["status"] == "UP");
+  CHECK(n.node().health()["outbox"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "to good: hello"}).refused);
   check_at_rest(n);
 }
@@ -315,7 +315,7 @@ TEST_CASE("notifier: given tries that fail, are refused or given up at random, t
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
     CHECK(n.sink->delivered.size() + n.node().inspect("deadletters").size() == 33);
-    CHECK(n.node().inspect("health")["notifications"]["waitingForThem"] == 0);
+    CHECK(n.node().health()["notifications"]["waitingForThem"] == 0);
     check_at_rest(n);
   }
 }

@@ -15,7 +15,7 @@ class patient_asker {
  public:
   patient_asker(stepped_node& n, const std::string& name) : replies_(std::make_shared<std::vector<actors::ask_reply_ptr>>()) {
     const auto self = n.node().actor_system().spawn<keeper>(replies_);
-    auto d = std::make_shared<actors::delivery>(n.shared(), actors::delivery_kind::ask);
+    auto d = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery_kind::ask);
     d->to = {n.system().context_named("ledger").index, 0, name};
     d->from = {0, 1, {}};
     d->payload = value::of(book{name, "patient", 1});

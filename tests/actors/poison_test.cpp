@@ -242,7 +242,7 @@ TEST_CASE(
   CHECK(shown["lastError"] == "a fault was armed: unbook:t");
   CHECK(shown["since"].is_string());
   CHECK(shown["nextTryInMs"].get<int>() > 0);
-  CHECK(n.node().inspect("health")["undos"]["failing"] == 1);
+  CHECK(n.node().health()["undos"]["failing"] == 1);
   CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1).dump().find("its undo (unbook) failed") != std::string::npos);
 
   // What it holds open: readiness, the figure of what is under way, the hold on disk. Its aggregate goes on meanwhile.

@@ -81,7 +81,7 @@ TEST_CASE("safeguard: given a crash with a step that nobody confirmed, when the 
 TEST_CASE("safeguard: given a lane that starts, when a caller came before an undo, then the undo goes first") {
   plain_node n;
   patient_asker asker(n, "l");
-  const auto lane = n.shared().lane_of({ledgers, 0, "l"});
+  const auto lane = n.shared().locations.lane_of({ledgers, 0, "l"});
   caf::anon_send_exit(n.shared().directory.partition(lane).get(), caf::exit_reason::kill);
   n.advance_without_disk(milliseconds(500));  // a new one waits for its barrier
   const auto caller = n.send("ledger", {}, look_over{"l"});

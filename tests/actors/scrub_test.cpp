@@ -43,7 +43,7 @@ struct scrubbed_node : stepped_node {
     s.scrub_bytes_per_s = pace;
     return s;
   }
-  std::uint64_t damaged() { return node().inspect("health")["storage"]["damagedValues"].get<std::uint64_t>(); }
+  std::uint64_t damaged() { return node().health()["storage"]["damagedValues"].get<std::uint64_t>(); }
   bool shows(const std::string& line) { return node().metrics().find("\n" + line + "\n") != std::string::npos; }
 };
 
@@ -79,7 +79,7 @@ TEST_CASE("scrub: given damaged values, then health and metrics say how many, an
   n.advance(milliseconds(200));
   CHECK(n.damaged() == 3);
   CHECK(n.shows("crema_damaged_values 3"));
-  CHECK(n.node().inspect("health")["storage"]["status"] == "UP");
+  CHECK(n.node().health()["storage"]["status"] == "UP");
   CHECK(n.node().ready());
   CHECK_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
 

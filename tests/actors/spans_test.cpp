@@ -219,7 +219,7 @@ TEST_CASE("spans: given a mark in a handling, then it is kept, sampled or not, a
   traced_node n(test_system(), few_partitions());
   n.run_until_idle();
   auto handling = trace_of_request(8, false);
-  n.shared().mark_fault("undo", {0, 1, {}}, handling, 7);
+  n.shared().spans.mark_fault("undo", {0, 1, {}}, handling, 7);
   const auto shown = n.node().traces(trace_id_text(handling));
   REQUIRE(shown["spans"].size() == 1);
   CHECK(shown["spans"][0]["note"] == "fault=7");

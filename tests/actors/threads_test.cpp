@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "actors/node.hpp"
-#include "actors/runtime/services.hpp"
+#include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
@@ -19,8 +19,8 @@
 #include "behaviors/cafeteria/sale.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
-#include "tests/behaviors/board.hpp"
 #include "testkit/disk/temporary_directory.hpp"
+#include "tests/behaviors/board.hpp"
 
 namespace crema::threads_test {
 
@@ -272,7 +272,7 @@ TEST_CASE("threads: given a database that fails now and then, while people order
       for (int i = 0; i < 100; ++i) (void)n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
     });
   for (auto& c : customers) c.join();
-  running_node::until([&] { return n.all_settled() && n.node->inspect("health").at("viewCopy").value("behind", 1) == 0; });
+  running_node::until([&] { return n.all_settled() && n.node->health().at("viewCopy").value("behind", 1) == 0; });
   n.node->stop();
   CHECK(copy->committed().events == 800);  // ordered, paid, counted, and a drink to make
   std::int64_t sold = 0;

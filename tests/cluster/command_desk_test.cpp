@@ -34,7 +34,7 @@ struct two_nodes {
       (m.to == "n1" ? n1 : n2)->receive(m.from, m.message);
     }
   }
-  void lead(std::uint64_t term, const std::string& name, const std::shared_ptr<front_door>& node) {
+  void lead(std::uint64_t term, const std::string& name, const std::shared_ptr<shard_door>& node) {
     n1->set_leader({term, name, name == "n1" ? node : nullptr});
     n2->set_leader({term, name, name == "n2" ? node : nullptr});
   }

@@ -155,7 +155,6 @@ TEST_CASE("sharded door: while it does not know where old numbers live, it reads
 
 TEST_CASE("sharded door: what only the leaders know is at the shards' own doors") {
   const three t;
-  CHECK_THROWS_AS(t.whole.inspect("books"), query_refused);
   CHECK(t.whole.shards().size() == 3);
 }
 

@@ -79,7 +79,7 @@ inline system_declaration make_system() {
   return std::move(b).build();
 }
 
-class door final : public front_door {
+class door final : public shard_door {
  public:
   enum class mode { answer, on_thread, hold, refuse };
 
@@ -169,8 +169,8 @@ class door final : public front_door {
     return std::make_unique<ended>();
   }
 
-  std::span<front_door* const> shards() const noexcept override { return parts; }
-  std::vector<front_door*> parts;
+  std::span<shard_door* const> shards() const noexcept override { return parts; }
+  std::vector<shard_door*> parts;
   bool may_lag() const noexcept override { return lags; }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override {
     ++awaited;
@@ -186,8 +186,9 @@ class door final : public front_door {
   bool is_ready = true;
   bool ready() const noexcept override { return is_ready; }
   bool live() const noexcept override { return injected.empty() || injected.back().at("kind") != "zombie"; }
+  nlohmann::json health() const override { return inspect("health"); }
+  nlohmann::json cluster_status() const override { return nullptr; }
   nlohmann::json inspect(std::string_view report) const override {
-    if (report == "cluster") return nullptr;
     if (report == "faults") return injected;
     if (report == "books") return {{"status", "balanced"}, {"behind", 0}, {"books", nlohmann::json::array()}};
     return {{"reports", report}};

@@ -23,7 +23,7 @@ struct made_up {
   system_declaration system = cafeteria::cafeteria();
   system_settings settings;
   std::unique_ptr<storage::store> store = storage::make_memory_store();
-  std::unique_ptr<front_door> door;
+  std::unique_ptr<shard_door> door;
   std::vector<journal_record> journal;
   std::vector<asked> requests;
   std::vector<testing::recording_sink::letter> letters;

@@ -13,10 +13,10 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
+#include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/story.hpp"
 #include "testkit/sim/transport.hpp"
-#include "testkit/seeds.hpp"
 
 namespace crema::sim::restore_test {
 
@@ -56,7 +56,7 @@ class running_system {
   running_system(const story& s, actors::runtime_settings settings, disks data, milliseconds age, bool learns_homes)
       : disks_(std::move(data)),
         homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare().contexts.size()) {
-    std::vector<front_door*> doors;
+    std::vector<shard_door*> doors;
     for (shard_id shard = 0; shard < count(); ++shard) {
       settings.place = {shard, count()};
       auto& n = nodes_.emplace_back(s.declare(), settings, std::shared_ptr<storage::store>(std::shared_ptr<void>(), disks_[shard].get()));

@@ -8,15 +8,16 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/host/leader_lease.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/membership.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "tests/cluster/small_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/simulated_network.hpp"
+#include "tests/cluster/small_store.hpp"
 
 namespace crema::sim {
 

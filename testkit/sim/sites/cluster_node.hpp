@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/store_readers.hpp"
+#include "actors/stored_queries.hpp"
 #include "cluster/door/clustered_door.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/shared_state.hpp"

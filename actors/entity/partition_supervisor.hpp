@@ -1,0 +1,50 @@
+// Gives each message to its aggregate, and restarts the ones that fail: one supervisor for each partition of a context. Owns no business
+// data: losing it loses nothing.
+//
+// Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
+// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include <crema/record.hpp>
+#include "actors/entity/entity.hpp"
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/pending_undos.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/settings.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+struct partition_supervisor_dependencies {
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  random_source& random;
+  record_clock& records;
+  std::uint64_t first_sequence;
+  std::vector<context_status>& contexts;
+  pending_undos& undos;
+  failed_tries& failed;
+  std::atomic<std::int64_t>& active;
+  message_dispatcher& dispatcher;
+  actors::directory& directory;
+  const entity_dependencies& entities;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_partition_supervisor(base_actor& parent, const partition_supervisor_dependencies& shared,
+                                      const context_declaration& context, fence guard);
+
+}  // namespace crema::actors

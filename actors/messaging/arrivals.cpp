@@ -1,0 +1,87 @@
+#include "actors/messaging/arrivals.hpp"
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "core/codec.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+struct predecessor_is_on_disk {};
+
+// Takes in what other shards tell the aggregates of this one, each message once: how far each of them has come stands in the same record
+// as the messages. From there they go their way as all others do.
+class arrivals : public base_actor {
+ public:
+  arrivals(caf::actor_config& cfg, const arrivals_dependencies& shared) : base_actor(cfg), shared_(shared) {}
+
+  caf::behavior make_behavior() override {
+    shared_.journal.after_durable(this, predecessor_is_on_disk{});
+    return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
+                  [this](const arriving& a) {
+                    if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
+                    try {
+                      take(a);
+                    } catch (const decode_error& e) {
+                      telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
+                                     {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
+                    }
+                  });
+  }
+
+  const char* name() const override { return "crema.arrivals"; }
+
+ private:
+  storage::message_id& last_from(shard_id from, std::uint16_t context) {
+    const auto [at, fresh] = last_.try_emplace({from, context});
+    if (fresh) at->second = storage::read_arrivals(*shared_.store.read(), from, context);
+    return at->second;
+  }
+
+  void take(const arriving& a) {
+    const auto& b = a.what;
+    auto& last = last_from(b.from, b.context);
+    append_request request;
+    request.on_durable.push_back(
+        [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
+          receipt.next_sequence = log.durable();
+          done(receipt);
+        });
+    if (b.last <= last) {
+      shared_.journal.append(std::move(request));
+      return;
+    }
+    request.record = shared_.records.new_record({b.context, 0, {}});
+    request.record->arrived_from = b.from;
+    for (wire::reader in(b.messages); !in.done();) {
+      auto m = storage::decode_message(in, shared_.types);
+      if (m.ref.id <= last) continue;
+      m.first_id = m.ref.id;
+      m.causation = 0;  // this record's: sequences of another shard mean nothing here
+      m.ref.where = shared_.locations.lane_of(m.to);
+      request.record->messages.push_back(std::move(m));
+    }
+    request.not_before = b.last.sequence + 1;  // so that what follows comes later in the events of all shards
+    const auto written = shared_.journal.append(std::move(request));
+    if (!written) return quit();
+    last = b.last;
+    for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
+  }
+
+  const arrivals_dependencies shared_;
+  bool is_ready_ = false;                                                   // what a predecessor took in is on disk
+  std::map<std::pair<shard_id, std::uint16_t>, storage::message_id> last_;  // that was appended here
+};
+
+}  // namespace
+
+caf::actor spawn_arrivals(base_actor& parent, const arrivals_dependencies& shared) {
+  return parent.spawn<arrivals, caf::monitored>(shared);
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,35 @@
+// Records the durable messages that relays of other shards send.
+#pragma once
+
+#include <functional>
+
+#include <crema/record.hpp>
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/locator.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+/// `done`: once they are durable here, on any thread. Not called: they have to be sent again, later.
+struct arriving {
+  message_batch what;
+  std::function<void(const batch_receipt&)> done;
+};
+
+struct arrivals_dependencies {
+  const type_catalog& types;
+  storage::store& store;
+  actors::journal& journal;
+  record_clock& records;
+  const locator& locations;
+  message_dispatcher& dispatcher;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_arrivals(base_actor& parent, const arrivals_dependencies& shared);
+
+}  // namespace crema::actors

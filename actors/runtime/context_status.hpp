@@ -1,0 +1,78 @@
+// What a context shows of itself, for health, metrics and operators. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/runtime/synchronized.hpp"
+#include "actors/settings.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/tables/used_numbers.hpp"
+
+namespace crema::actors {
+
+enum class circuit_state : std::uint8_t { closed, open, half_open };
+constexpr std::string_view name_of(circuit_state s) noexcept {
+  constexpr std::string_view names[] = {"CLOSED", "OPEN", "HALF_OPEN"};
+  return names[static_cast<std::size_t>(s)];
+}
+
+struct circuit_counts {
+  std::uint32_t calls = 0, failed = 0, slow = 0;
+};
+
+/// Why a circuit opened.
+struct circuit_opening {
+  timestamp at;
+  circuit_counts window;   ///< as it was then
+  std::string last_error;  ///< of the calls that failed; empty: they were only slow
+};
+
+/// What a bulkhead shows of itself.
+struct bulkhead_status {
+  std::atomic<circuit_state> state{circuit_state::closed};
+  std::atomic<std::uint32_t> calls{0}, window_failed{0}, window_slow{0}, in_flight{0}, queued{0};
+  std::atomic<std::uint64_t> passed{0}, refused{0}, timed_out{0}, failed{0};
+  synchronized<std::optional<circuit_opening>> opening;  ///< the last one; nothing: it was closed all the time
+};
+
+/// One context's live figures.
+struct context_status {
+  context_settings settings;  ///< set before any actor runs
+  std::atomic<bool> running{false};
+  std::atomic<bool> stopped{false};  ///< by an operator, perhaps before this run. A context that is neither is starting
+  std::atomic<std::int64_t> active{0};
+  std::vector<std::atomic<std::int64_t>> active_in;  ///< by partition
+  std::atomic<std::int64_t> mailbox{0};              ///< deliveries on their way or waiting
+  std::atomic<std::int64_t> outbox{0};               ///< durable messages whose consumption is not on disk yet
+  std::vector<std::atomic<std::int64_t>> leaving;    ///< … and of those that leave for this context elsewhere, by shard
+  std::atomic<std::uint64_t> restarts{0};
+  std::atomic<std::uint64_t> dead_letters{0};
+  std::atomic<std::uint64_t> failing_receivers{0};      ///< of notifications: that could not be told lately …
+  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< … and what waits until the receiver is tried again
+  std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet
+  std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
+  storage::used_numbers recorded;                       ///< aggregates that have recorded something
+  bulkhead_status bulkhead;
+
+  std::uint64_t allocate_id(shard_place in) noexcept {
+    auto before = last_id.load();
+    while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
+    return next_number(before, in);
+  }
+  /// Messages that wait in one of its lanes, or in others that are full together with that one.
+  std::atomic<std::int64_t>& waiting_in(storage::lane where) noexcept {
+    const auto shard = storage::leaves_for(where);
+    return shard ? leaving[*shard] : outbox;
+  }
+  std::int64_t all_waiting() const noexcept {
+    return std::accumulate(leaving.begin(), leaving.end(), outbox.load(), [](auto sum, const auto& n) { return sum + n.load(); });
+  }
+};
+
+}  // namespace crema::actors

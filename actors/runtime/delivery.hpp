@@ -1,0 +1,97 @@
+// A command on its way to an aggregate. It is never lost: a delivery that its receiver drops goes back to the receiver's supervisor, and an
+// ask that nobody answers is refused. The destructor sees to that, so any actor may be killed at any moment.
+#pragma once
+
+#include <caf/actor.hpp>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "core/completion.hpp"
+#include "core/ports/command_port.hpp"
+#include "storage/journal/record.hpp"
+
+namespace crema::actors {
+
+class message_dispatcher;
+
+enum class delivery_kind : std::uint8_t {
+  request,  ///< from the front door: answered through on_answer
+  ask,      ///< from another aggregate's chain: answered to reply_to
+  message,  ///< durable: consumed by the receiver's record
+  undo,     ///< durable: takes back a step that an asker did not confirm
+};
+
+struct delivery {
+  delivery(message_dispatcher& by, delivery_kind is) : dispatcher(&by), kind(is) {}
+  delivery(delivery&&) = default;
+  delivery& operator=(delivery&&) = default;
+  ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
+
+  message_dispatcher* dispatcher;
+  delivery_kind kind;
+  completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
+  bool acknowledged = false;                   ///< handled, refused or consumed
+  std::uint8_t returns = 0;                    ///< how often it came back unhandled
+  std::uint32_t attempts = 0;                  ///< how often its handler failed
+  std::uint64_t epoch = 0;                     ///< in which its partition took it on; 0: not yet
+  storage::address to, from;
+  value payload;  ///< undo: empty where there is nothing but the hold to consume
+  std::uint64_t causation = 0;
+  storage::address correlation;
+  trace_context trace;
+  bool compensating = false;
+  std::int64_t deadline_ms = 0;  ///< steady; 0: none
+  std::int64_t sent_us = 0;      ///< steady
+  std::uint64_t depends_on = 0;  ///< the last record that whatever is answered to it depends on: no answer leaves before that is durable
+  bool may_come_twice = false;   ///< it came over a link that repeats: its receiver looks whether it was here before
+
+  // request
+  bool creates = false;
+  std::optional<std::uint64_t> expected_version;
+  as_read read_only;
+  std::optional<idempotency_key> idempotency;
+  answer_handler on_answer;
+  std::uint64_t replays = 0;  ///< the dead letter that its record takes away; 0: none
+  // ask
+  std::uint64_t ask = 0;
+  caf::actor reply_to;
+  value undo_command;
+  // message, undo
+  storage::outbox_ref ref;
+};
+using delivery_ptr = std::shared_ptr<delivery>;
+/// Of a command, for spans and logs. An undo may have none.
+inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
+/// Deliveries, stored messages and records say in the same way which conversation they continue.
+template <class To, class From>
+void copy_origin(To& to, const From& from) {
+  to.causation = from.causation;
+  to.correlation = from.correlation;
+  to.trace = from.trace;
+}
+/// All that a delivery and a stored message have in common, but their place in the outbox.
+template <class To, class From>
+void copy_message(To& copy, const From& original) {
+  copy.to = original.to;
+  copy.from = original.from;
+  copy.payload = original.payload;
+  copy.compensating = original.compensating;
+  copy_origin(copy, original);
+}
+/// Durable: whatever befalls its handler, it comes again until it is consumed. For any other delivery somebody awaits an answer.
+inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
+/// The rules' own "no" is an answer like another; these say that something is out of order.
+constexpr bool is_trouble(rejection_kind k) noexcept {
+  return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;
+}
+
+/// The key as the table `idempotency` has it.
+inline std::string_view stored_key(const idempotency_key& k) noexcept {
+  return {reinterpret_cast<const char*>(k.key.data()), k.key.size()};
+}
+
+using stored_message_ptr = std::shared_ptr<const storage::stored_message>;
+
+}  // namespace crema::actors

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <crema/declaration.hpp>
+#include "actors/settings.hpp"
+#include "storage/journal/record.hpp"
+#include "storage/tables/homes.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::actors {
+
+/// Finds the lane and the shard of an aggregate. Thread-safe.
+struct locator {
+  const system_declaration& system;
+  const runtime_settings& settings;
+  const storage::homes* homes = nullptr;  ///< null where there is one shard
+
+  storage::lane lane_of(const storage::address& a) const noexcept {
+    return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
+  }
+  /// Where the receiver of a command lives that is found by its key, or by a number that is not the sender's.
+  shard_id shard_of(const storage::address& to, const value& command) const {
+    const auto& receiver = system.contexts[to.context];
+    if (receiver.key_of == nullptr) return homes->of(to.context, to.id);
+    return receiver.shard_for(to.id, command, settings.place.shards).value_or(settings.place.shard);
+  }
+};
+
+}  // namespace crema::actors

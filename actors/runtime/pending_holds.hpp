@@ -1,0 +1,71 @@
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "storage/journal/record.hpp"
+
+namespace crema::actors {
+
+/// Steps that wait for their askers' records, and may yet be taken back: the aggregate and the asker of each.
+///
+/// Problem: an asker that gives up (its actor or its bulkhead failed) cannot undo a step that its partner is only about to take. Asked
+/// again, the partner would find it done, say so without recording anything, and then the undo would come. Solution: while a step waits,
+/// nobody is told that nothing had to be done. One for each node; thread-safe.
+class pending_holds {
+ public:
+  /// An aggregate without its key. Number 0: not known.
+  struct aggregate {
+    std::uint16_t context = 0;
+    std::uint64_t id = 0;
+    friend auto operator<=>(const aggregate&, const aggregate&) = default;
+  };
+  struct step {
+    aggregate whose;
+    storage::outbox_ref ref;  ///< of its hold
+    aggregate asker;          ///< number 0: it ended with an earlier run of the node
+  };
+
+  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    s.askers[{{whose.context, whose.id}, ref}] = {asker.context, asker.id};
+  }
+  /// Confirmed, or undone.
+  void leave(const storage::address& whose, const storage::outbox_ref& ref) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    s.askers.erase({{whose.context, whose.id}, ref});
+  }
+  bool any(const storage::address& whose) {
+    auto& s = shard_of(whose);
+    const std::lock_guard lock(s.mutex);
+    const aggregate wanted{whose.context, whose.id};
+    const auto at = s.askers.lower_bound({wanted, {}});
+    return at != s.askers.end() && at->first.first == wanted;
+  }
+  std::vector<step> all() {
+    std::vector<step> found;
+    for (auto& s : shards_) {
+      const std::lock_guard lock(s.mutex);
+      for (const auto& [key, asker] : s.askers) found.push_back({key.first, key.second, asker});
+    }
+    return found;
+  }
+
+ private:
+  struct shard {
+    std::mutex mutex;
+    std::map<std::pair<aggregate, storage::outbox_ref>, aggregate> askers;
+  };
+  shard& shard_of(const storage::address& a) noexcept { return shards_[(a.id + a.context) % shards_.size()]; }
+
+  std::array<shard, 64> shards_;  // so that contexts and partitions rarely meet
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,38 @@
+#include "actors/runtime/span_recorder.hpp"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+namespace crema::actors {
+
+void span_recorder::record(const ended_span& ended) {
+  const auto took = (ended.ended_us != 0 ? ended.ended_us : time_.steady_us()) - ended.began_us;
+  if (traces_.wants(ended.own.sampled, ended.failed, took)) keep(ended, took);
+}
+
+void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
+  telemetry::span s;
+  s.context = ended.own;
+  if (s.context.span_id == std::array<std::uint8_t, 8>{}) s.context.span_id = new_span_id(random_);
+  s.parent = ended.parent;
+  s.kind = ended.kind;
+  s.what = ended.what;
+  s.where = system_.contexts[ended.context].name;
+  s.id = ended.id;
+  s.start_us = ended.began_us;
+  s.duration_us = took_us;
+  s.failed = ended.failed;
+  s.note = ended.note;
+  s.http = ended.http;
+  traces_.record(std::move(s));
+}
+
+void span_recorder::mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault) {
+  auto own = at;
+  own.span_id = {};
+  keep({"mark", what, to.context, to.id, own, at.span_id, time_.steady_us(), 0, false, "fault=" + std::to_string(fault)}, 0);
+}
+
+}  // namespace crema::actors

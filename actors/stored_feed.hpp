@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include <crema/declaration.hpp>
+#include "core/ports/feed_source.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+class node;
+
+/// One shard as the event feed sees it. Its notes are written through the journal of the node that leads.
+class stored_feed final : public feed_source {
+ public:
+  struct leader {
+    std::shared_ptr<node> here;  ///< null: the actors run elsewhere
+    std::uint64_t term = 0;
+  };
+  /// The store outlives it. `lead` is called on any thread.
+  stored_feed(const system_declaration& system, const storage::store& store, std::function<leader()> lead)
+      : types_(system.catalog()), store_(store), lead_(std::move(lead)) {}
+
+  bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override;
+  value decode(std::string_view& encoded) const override;
+  notes read_notes(std::string_view prefix) const override;
+  std::uint64_t term() const override;
+  bool write_notes(std::uint64_t in_term, notes changed, std::function<void(bool)> done) override;
+
+ private:
+  const type_catalog types_;
+  const storage::store& store_;
+  const std::function<leader()> lead_;
+};
+
+}  // namespace crema::actors

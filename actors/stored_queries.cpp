@@ -1,0 +1,38 @@
+#include "actors/stored_queries.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "storage/journal/stored_journal.hpp"
+#include "storage/tables/queries.hpp"
+
+namespace crema::actors {
+
+std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
+  return query([&](const auto& now) { return storage::read_row(now, *resource_of(system_, from).row, from, id); });
+}
+
+result<page> stored_queries::list(collection_ref from, const page_request& request) const {
+  return query([&](const auto& now) { return storage::list_rows(now, resource_of(system_, from), from, request, sort_rows_max_); });
+}
+
+result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                                  const page_request& request) const {
+  return query([&](const auto& now) {
+    return storage::find_in_any_spelling(now, system_.formats, resource_of(system_, from), from, finder, arguments, request,
+                                         sort_rows_max_);
+  });
+}
+
+// Where it took too long, the next page begins where this one did. A trail may have passed events that are not given now, so it goes.
+event_page stored_queries::events(const event_query& wanted) const try {
+  return query([&](const auto& now) { return storage::read_events(now, types_, wanted); });
+} catch (const query_refused&) { return {{}, wanted.from, false, false, nullptr}; }
+
+// From the same place as the events themselves: a reader that has seen one is behind it.
+std::uint64_t stored_queries::next_offset() const {
+  return query([](const auto& now) { return storage::next_sequence(now); });
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,46 @@
+// Reads the committed state of one store, also on a node that runs no actors. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "core/ports/query_port.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+/// The queries of the front door. Each sees the state as one commit left it, and throws query_refused where that took too long.
+class stored_queries {
+ public:
+  /// `sort_rows_max`: sorting that would look at more rows is refused.
+  stored_queries(const system_declaration& system, const storage::store& store, std::uint64_t sort_rows_max)
+      : system_(system), types_(system.catalog()), store_(store), sort_rows_max_(sort_rows_max) {}
+
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
+  result<page> list(collection_ref from, const page_request& request) const;
+  result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                    const page_request& request) const;
+  event_page events(const event_query& query) const;
+  std::uint64_t next_offset() const;
+
+  /// What `read` makes of the state as one commit left it.
+  template <class Read>
+  auto query(Read read) const {
+    try {
+      return read(*store_.read());
+    } catch (const storage::storage_error& e) {
+      if (e.code() != storage::storage_errc::expired) throw;
+      throw query_refused(rejection::overloaded(e.what()));
+    }
+  }
+
+ private:
+  const system_declaration& system_;
+  const type_catalog types_;
+  const storage::store& store_;
+  const std::uint64_t sort_rows_max_;
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,190 @@
+#include "actors/supervision/context_supervisor.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/background/projector.hpp"
+#include "actors/entity/partition_supervisor.hpp"
+#include "actors/messaging/bulkhead.hpp"
+#include "actors/messaging/notifier.hpp"
+#include "actors/messaging/relay.hpp"
+#include "actors/supervision/supervisor.hpp"
+#include "base/telemetry/log.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+struct look_whether_open {};
+constexpr milliseconds look_whether_open_every{2};
+constexpr std::size_t bulkhead_child = 0;
+
+// One context's part of the supervision tree: its bulkhead, its partitions, its projector, its notifier and its relays. Starts and stops
+// the context.
+class context_supervisor : public supervisor {
+ public:
+  context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, std::shared_ptr<notification_sink> sink,
+                     bool running)
+      : supervisor(cfg, shared, context.name + "/"), context_(context), sink_(std::move(sink)), running_(running) {}
+
+  // one_for_one: each partition writes under its own fence and wakes from disk, the bulkhead answers its callers as it ends, projector and
+  // notifier read on from where they had come. None holds anything that another would have to forget with it.
+  caf::behavior make_behavior() override {
+    supervise(children_of_context());
+    start(bulkhead_child);
+    if (running_)
+      start_context();
+    else
+      telemetry::log(telemetry::level::warn, "a context stays stopped; see: crema context start", {{"context", context_.name}});
+    return supervising([this](const context_switch& r) { switch_to(r); },
+                       [this](look_whether_open) {
+                         if (!running_ || is_stopping()) return;
+                         if (shared_.contexts[context_.index].lanes_closed.load() > 0)
+                           send_after(this, look_whether_open_every, look_whether_open{});
+                         else
+                           finish_switch();
+                       });
+  }
+
+  void on_exit() override {
+    shared_.contexts[context_.index].running = false;
+    for (std::size_t i = 0; i < children().size(); ++i) fence_off(i);
+    supervisor::on_exit();
+    finish_switch();
+  }
+
+  const char* name() const override { return "crema.context"; }
+
+ private:
+  enum class role : std::uint8_t { bulkhead, partition, projector, notifier, relay };
+  struct part {
+    role is = role::partition;
+    std::uint16_t partition = 0;
+  };
+
+  std::vector<child> children_of_context() {
+    std::vector<child> all;
+    const auto add = [&](role is, std::uint16_t partition, std::string name, handle_slot* slot) {
+      parts_.push_back({is, partition});
+      all.push_back({std::move(name), slot});
+    };
+    const auto own = context_.index;
+    const auto owned = [&](const auto& d) { return d.context == own; };
+    auto& slots = shared_.directory;
+    add(role::bulkhead, 0, "bulkhead", &slots.bulkhead(own));
+    if (context_.state != nullptr)
+      for (std::uint16_t p = 0; p < shared_.settings.partitions; ++p)
+        add(role::partition, p, "partition-" + std::to_string(p), &slots.partition({own, p}));
+    if (std::ranges::any_of(shared_.system.views, owned)) add(role::projector, storage::view_partition, "projector", nullptr);
+    if (std::ranges::any_of(shared_.system.notifications, owned))
+      add(role::notifier, storage::notification_partition, "notifier", &slots.notifier(own));
+    const auto here = shared_.settings.place;
+    for (shard_id to = 0; to < here.shards && shared_.system.may_be_told_from_afar(context_); ++to)
+      if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
+        add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
+    return all;
+  }
+
+  // What is left of it can write no more; what is under way comes back and is refused or waits on disk.
+  void fence_off(std::size_t i) {
+    unregister(i);
+    if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch({context_.index, parts_[i].partition}, shared_.random.next());
+  }
+
+  caf::actor spawn_child(std::size_t i) override {
+    const fence guard{{context_.index, parts_[i].partition}, shared_.random.next()};
+    if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch(guard.where, guard.epoch);
+    auto& s = shared_;
+    switch (parts_[i].is) {
+      case role::bulkhead: return spawn_bulkhead(*this, {s.time, s.metrics, s.contexts, s.dispatcher}, context_);
+      case role::partition:
+        return spawn_partition_supervisor(*this,
+                                          {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.first_sequence,
+                                           s.contexts, s.undos, s.failed, s.active, s.dispatcher, s.directory, s.for_entities},
+                                          context_, guard);
+      case role::projector:
+        return spawn_projector(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.faults, s.spans}, context_, guard,
+                               projection_failures_);
+      case role::notifier:
+        return spawn_notifier(*this,
+                              {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,
+                               s.first_sequence, s.contexts, s.failed, s.directory},
+                              context_, guard, sink_);
+      case role::relay: return spawn_relay(*this, {s.settings, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
+    }
+    return {};
+  }
+
+  bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
+  void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
+
+  // A view that throws is the view's matter: tried poison_attempts times for each event, and never the end of its context.
+  bool is_isolated(std::size_t i, const caf::error& reason) const override {
+    return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
+  }
+
+  void switch_to(const context_switch& r) {
+    switched_.push_back(r.done);
+    if (r.running == running_ && !is_stopping()) return finish_switch();
+    running_ = r.running;
+    if (is_stopping()) return;  // its children are on their way out already
+    if (running_)
+      start_context();
+    else
+      stop_context();
+  }
+
+  void start_context() {
+    for (std::size_t i = 0; i < children().size(); ++i)
+      if (!children()[i].handle) start(i);
+    shared_.contexts[context_.index].running = true;
+    telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
+    send_after(this, look_whether_open_every, look_whether_open{});
+  }
+
+  // In reverse order of their start; the bulkhead stays and refuses at once.
+  void stop_context() {
+    shared_.contexts[context_.index].running = false;
+    for (auto i = children().size(); i-- > 0;) {
+      if (i == bulkhead_child) continue;
+      fence_off(i);
+      stop(i);
+    }
+    if (!is_stopping()) finish_switch();
+  }
+
+  void all_stopped() override {
+    telemetry::log(telemetry::level::info, "a context stopped", {{"context", context_.name}});
+    if (running_)
+      start_context();
+    else
+      finish_switch();
+  }
+
+  void finish_switch() {
+    for (const auto& tell : std::exchange(switched_, {})) tell();
+  }
+
+  const context_declaration& context_;
+  std::shared_ptr<notification_sink> sink_;
+  std::shared_ptr<projection_failures> projection_failures_ = std::make_shared<projection_failures>();
+  std::vector<part> parts_;  // by child
+  bool running_;
+  std::vector<std::function<void()>> switched_;
+};
+
+}  // namespace
+
+caf::actor spawn_context_supervisor(base_actor& parent, services& shared, const context_declaration& context,
+                                    std::shared_ptr<notification_sink> sink, bool running) {
+  return parent.spawn<context_supervisor, caf::monitored>(shared, context, std::move(sink), running);
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,101 @@
+#include "actors/supervision/root_supervisor.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/background/bookkeeper.hpp"
+#include "actors/background/fault_keeper.hpp"
+#include "actors/background/housekeeper.hpp"
+#include "actors/background/timers.hpp"
+#include "actors/messaging/arrivals.hpp"
+#include "actors/supervision/supervisor.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+// The root of the tree: one supervisor a context, the timers, the housekeeper and, where they are needed, the bookkeeper, the fault keeper
+// and the arrivals from other shards. What exceeds its intensity ends the node, which then recovers from what is on disk.
+class root_supervisor : public supervisor {
+ public:
+  root_supervisor(caf::actor_config& cfg, services& shared, std::shared_ptr<notification_sink> sink,
+                  std::function<void(const std::string&)> give_up)
+      : supervisor(cfg, shared, ""), sink_(std::move(sink)), give_up_(std::move(give_up)) {}
+
+  // one_for_one: contexts share no memory, and what they owe each other waits in the outbox, so that one's failure is no reason to end
+  // another. All of them are permanent: none has an end of its own.
+  caf::behavior make_behavior() override {
+    std::vector<child> all;
+    for (const auto& c : shared_.system.contexts) all.push_back({c.name});
+    all.push_back({"timers", &shared_.directory.timers});
+    all.push_back({"housekeeper"});
+    if (!shared_.system.books.empty()) all.push_back({"bookkeeper"});
+    if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_keeper});
+    if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
+    supervise(std::move(all));
+    for (std::size_t i = 0; i < children().size(); ++i) start(i);
+    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { tell_of_faults(); });
+  }
+
+  void on_exit() override {
+    supervisor::on_exit();
+    if (!shared_.closing) give_up_("the root supervisor ended");
+  }
+
+  const char* name() const override { return "crema.root"; }
+
+ private:
+  caf::actor spawn_child(std::size_t i) override {
+    if (is_context(i)) return spawn_context_supervisor(*this, shared_, shared_.system.contexts[i], sink_, !shared_.contexts[i].stopped);
+    auto& s = shared_;
+    const auto& which = children()[i].name;
+    if (which == "timers")
+      return spawn_timers(*this, {s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.directory});
+    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s.types, s.time, s.store, s.journal, s.books});
+    if (which == "arrivals") return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher});
+    if (which == "faults") return spawn_fault_keeper(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
+    return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub});
+  }
+
+  void escalate(std::size_t i) override { give_up_("'" + children()[i].name + "' failed more often than runtime.restartIntensity allows"); }
+
+  std::string fault_target(std::size_t i) const override { return is_context(i) ? children()[i].name + "/supervisor" : children()[i].name; }
+
+  // The choice is stored, so it outlasts a restart and a change of leader. The operator is answered once it is durable and in effect.
+  void switch_context(context_switch m) {
+    shared_.contexts[m.context].stopped = !m.running;
+    append_request choice;
+    choice.derived.meta.emplace_back(storage::stopped_key(shared_.system.contexts[m.context].name), m.running ? "" : "1");
+    shared_.journal.append(std::move(choice));
+    m.done = [&log = shared_.journal, done = std::move(m.done)] { log.append({.on_durable = {done}}); };
+    if (const auto& context = children()[m.context].handle) return send_to(context, std::move(m));
+    m.done();
+  }
+
+  void tell_of_faults() {
+    send_to(shared_.directory.fault_keeper.get(), faults_changed{});
+    for (std::size_t i = 0; i < children().size(); ++i) {
+      strike(i);
+      if (is_context(i) && children()[i].handle) send_to(children()[i].handle, faults_changed{});
+    }
+    if (shared_.faults.at_child("root", shared_.time.steady_ms())) quit(caf::exit_reason::kill);
+  }
+
+  bool is_context(std::size_t i) const { return i < shared_.system.contexts.size(); }
+
+  std::shared_ptr<notification_sink> sink_;
+  std::function<void(const std::string&)> give_up_;
+};
+
+}  // namespace
+
+caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::shared_ptr<notification_sink> sink,
+                                 std::function<void(const std::string&)> give_up) {
+  return actors.spawn<root_supervisor>(shared, std::move(sink), std::move(give_up));
+}
+
+}  // namespace crema::actors

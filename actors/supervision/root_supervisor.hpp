@@ -1,0 +1,16 @@
+// The root of the supervision tree. It takes context_switch and faults_changed.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "actors/supervision/context_supervisor.hpp"
+
+namespace crema::actors {
+
+/// `give_up` is told why the node cannot go on.
+caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::shared_ptr<notification_sink> sink,
+                                 std::function<void(const std::string&)> give_up);
+
+}  // namespace crema::actors

@@ -1,0 +1,59 @@
+#include "actors/supervision/services.hpp"
+
+#include "base/telemetry/log.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+timestamp last_record_time(const storage::snapshot& now, const type_catalog& types) {
+  const auto last = storage::read_chain_end(now).sequence;
+  if (last == 0) return {};
+  const auto record = storage::read_record(now, last, types);
+  return record ? record->at : timestamp{};
+}
+
+}  // namespace
+
+services::services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
+                   telemetry::metrics& m, telemetry::trace_ring& r, fault_board& f, const storage::homes* homes)
+    : system(declared),
+      types(declared.catalog()),
+      settings(s),
+      time(t),
+      store(st),
+      journal(j),
+      metrics(m),
+      traces(r),
+      faults(f),
+      random(s.seed),
+      first_sequence(j.durable()),
+      history(storage::history_of(st)),
+      keeps_creation_times(storage::keeps_creation_times(*st.read())),
+      ages(t, *st.read(), s.idempotency_ttl),
+      records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
+      locations{declared, s, homes},
+      contexts(declared.contexts.size()),
+      books(declared, s.books_open_max, st),
+      rejected_messages(m.make_counter("crema_messages_rejected_total", "Durable messages that their receiver's rules refused")),
+      directory(declared.contexts.size(), s.partitions, s.place.shards) {
+  const auto now = st.read();
+  if (const auto ahead = records.last().ms - t.wall().ms; records.last().ms != 0 && ahead > s.clock_jump_min.count())
+    telemetry::log(telemetry::level::warn,
+                   "the last record is dated later than now: this machine's clock is wrong, or one was; 'crema verify' tells which records",
+                   {{"ahead_ms", std::to_string(ahead)}});
+  for (const auto& c : declared.contexts) {
+    auto& status = contexts[c.index];
+    status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.index)).value_or(0);
+    status.stopped = now->get(storage::table::meta, storage::stopped_key(c.name)).has_value();
+    status.recorded.add_all_up_to(status.last_id);
+    status.active_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
+    status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);
+    if (const auto known = s.contexts.find(c.name); known != s.contexts.end()) status.settings = known->second;
+  }
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,102 @@
+// Owns the parts that the actors of a node share. One for each node, alive until all actors are gone; thread-safe.
+//
+// Only the node, its reports and the supervisors see all of it. A supervisor gives each child the parts that the child's header names.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/record.hpp>
+#include "actors/background/housekeeper.hpp"
+#include "actors/entity/entity.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/context_status.hpp"
+#include "actors/runtime/counted_books.hpp"
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/failed_tries.hpp"
+#include "actors/runtime/faults.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/runtime/locator.hpp"
+#include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/pending_holds.hpp"
+#include "actors/runtime/pending_undos.hpp"
+#include "actors/runtime/record_ages.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/reference_data.hpp"
+#include "actors/runtime/span_recorder.hpp"
+#include "actors/settings.hpp"
+#include "actors/supervision/supervision_board.hpp"
+#include "base/telemetry/metrics.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+struct services {
+  services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
+           telemetry::metrics& m, telemetry::trace_ring& r, fault_board& f, const storage::homes* homes);
+
+  const system_declaration& system;
+  const type_catalog types;
+  const runtime_settings& settings;
+  const clock& time;
+  storage::store& store;
+  actors::journal& journal;
+  telemetry::metrics& metrics;
+  telemetry::trace_ring& traces;
+  fault_board& faults;
+  alignas(64) random_source random;
+  read_elsewhere read;  ///< set before any actor runs, as the next two
+  std::function<void(const message_batch&)> send_to_shard;
+  std::shared_ptr<reference_data> references;
+  const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
+  const std::string history;           ///< id of the history that the journal continues
+  const bool keeps_creation_times;
+  record_ages ages;
+  record_clock records;
+  span_recorder spans{system, time, traces, random};
+  const locator locations;
+
+  std::vector<context_status> contexts;
+  supervision_board board;
+  pending_holds holds;
+  pending_undos undos;
+  failed_tries failed;
+  scrub_status scrub;
+  counted_books books;
+  std::atomic<bool> closing{false};
+  // What is written with each order has a cache line to itself.
+  alignas(64) std::atomic<std::int64_t> active{0};
+  alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests of the front door
+  alignas(64) telemetry::counter rejected_messages;
+
+  // Last: a delivery that dies with them still counts above.
+  message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts, holds, undos,
+                                 failed, closing, directory}};
+  actors::directory directory;
+  const entity_dependencies for_entities{system,
+                                         settings,
+                                         time,
+                                         store,
+                                         journal,
+                                         faults,
+                                         random,
+                                         spans,
+                                         records,
+                                         locations,
+                                         read,
+                                         references,
+                                         keeps_creation_times,
+                                         contexts,
+                                         holds,
+                                         rejected_messages,
+                                         dispatcher,
+                                         directory};
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,42 @@
+// The port through which commands reach a running system. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include <crema/record.hpp>
+#include <crema/result.hpp>
+#include "base/telemetry/trace_context.hpp"
+#include "core/stored.hpp"
+
+namespace crema {
+
+struct command_request {
+  std::uint16_t context = 0;
+  std::optional<std::uint64_t> id;  ///< absent: a new aggregate gets a number
+  value command;
+  std::optional<std::uint64_t> expected_version;  ///< If-Match
+  as_read read_only;                              ///< what the caller sent back without meaning to change it
+  std::optional<idempotency_key> idempotency;
+  trace_context trace;
+  std::chrono::milliseconds time_limit{5000};  ///< shrinks along the chain
+};
+
+struct command_answer {
+  std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
+  stored_row resource;               ///< else the aggregate as it is after the command
+  bool replayed = false;             ///< the first answer under the same idempotency key, given again
+};
+
+/// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.
+using answer_handler = std::function<void(command_answer)>;
+
+class command_port {
+ public:
+  virtual ~command_port() = default;
+  virtual void ask(command_request request, answer_handler on_answer) = 0;
+};
+
+}  // namespace crema

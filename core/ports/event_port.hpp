@@ -1,0 +1,30 @@
+// The port through which the events of a running system are read. Thread-safe; a query runs on the caller's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "core/stored.hpp"
+
+namespace crema {
+
+/// Ends the subscription when it goes. Safe after the front door itself is gone.
+class subscription {
+ public:
+  virtual ~subscription() = default;
+};
+
+class event_port {
+ public:
+  virtual ~event_port() = default;
+
+  /// Does not throw query_refused: the query for the next page goes on.
+  virtual event_page events(const event_query& query) const = 0;
+  /// The first offset that nothing durable has yet.
+  virtual std::uint64_t next_offset() const = 0;
+  /// `wake` is called when more events were committed: on any thread, and it must not block.
+  virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
+};
+
+}  // namespace crema

@@ -1,0 +1,71 @@
+// The port through which the rows of a running system are read.
+//
+// Thread-safe. A query runs on the caller's thread, reads committed data only, and is bounded by the limits that it is given.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <stdexcept>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/result.hpp>
+#include "core/stored.hpp"
+
+namespace crema {
+
+inline const resource_declaration& resource_of(const system_declaration& system, collection_ref c) {
+  return c.view ? system.views[c.index].resource : *system.contexts[c.index].resource;
+}
+
+/// A row, that there is none, or why neither is known. Called once, on any thread. Must not block or throw.
+using row_handler = std::function<void(result<std::optional<stored_row>>)>;
+
+/// Thrown by a query that was ended, as it took too long: what would have come is not known, and it may be asked again.
+class query_refused : public std::runtime_error {
+ public:
+  explicit query_refused(rejection why) : std::runtime_error(why.detail), why_(std::move(why)) {}
+  const rejection& why() const noexcept { return why_; }
+
+ private:
+  rejection why_;
+};
+
+class query_port {
+ public:
+  virtual ~query_port() = default;
+
+  virtual const system_declaration& system() const noexcept = 0;
+  /// Of which history the offsets are: 16 hexadecimal digits. Made with the data, and anew by every restore. Empty before the start.
+  virtual std::string_view history() const noexcept = 0;
+
+  /// Each of these three throws query_refused.
+  virtual std::optional<stored_row> get(collection_ref from, std::uint64_t id) const = 0;
+  /// Rejected (invalid) where sorting would have to look at more rows than the limit allows.
+  virtual result<page> list(collection_ref from, const page_request& request) const = 0;
+  /// `arguments` in the order of the finder's fields. Rejected as `list`.
+  virtual result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                            const page_request& request) const = 0;
+
+  /// Queries may not see yet what others were told: await_linearizable() first.
+  virtual bool may_lag() const noexcept { return false; }
+  /// Calls `go`, on any thread, once queries see everything that was acknowledged before this call; or says why that cannot be known.
+  virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) { go(std::nullopt); }
+  /// The same for a caller that reads nothing but what belongs to this number.
+  virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
+    await_linearizable(std::move(go));
+  }
+
+  /// Queries ask other nodes and wait for them, so they are not for an io thread. `id`: those for what belongs to this number.
+  virtual bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept { return false; }
+  /// await_linearizable_of() and get() in one, and nobody waits.
+  virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id)); }
+
+  /// For how long queries may lack what others were told, at the most.
+  virtual std::int64_t lag_ms() const noexcept { return 0; }
+};
+
+}  // namespace crema

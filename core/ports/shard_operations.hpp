@@ -1,0 +1,49 @@
+// What operators can ask only of the leader of one shard. Another node refuses, or throws query_refused, and names the leader.
+// Thread-safe. The OpenAPI document has the shapes of the reports.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <crema/result.hpp>
+
+namespace crema {
+
+/// What an operator wants of a node of the cluster.
+enum class node_change : std::uint8_t {
+  remove,  ///< it is gone for good
+  drain,   ///< it is to be stopped: it leads no more, and is not ready for requests
+  add,     ///< it is drained, and is to do its part again
+  lead     ///< it takes over
+};
+
+class shard_operations {
+ public:
+  virtual ~shard_operations() = default;
+
+  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "deadletters" or "faults". Throws
+  /// std::out_of_range for any other.
+  virtual nlohmann::json inspect(std::string_view report) const = 0;
+  /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
+  virtual nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
+  /// What is open in one context, or in all of them: pending steps, and durable messages that nobody has consumed. Each with why and
+  /// since when; what is wrong comes first, then what is oldest, 100 at the most. May take some 100 ms.
+  virtual nlohmann::json holds(std::optional<std::uint16_t> context) const = 0;
+  virtual nlohmann::json outbox(std::optional<std::uint16_t> context) const = 0;
+  virtual void change_node(const std::string& /*name*/, node_change /*what*/, std::function<void(std::optional<rejection>)> done) {
+    done(rejection::not_found("This node stands alone; cluster.node makes it one of several."));
+  }
+  /// `done` is called once the context has stopped or is taking messages again, or was refused.
+  virtual void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) = 0;
+  virtual void resolve_dead_letter(std::uint64_t id, bool replay, std::function<void(std::optional<rejection>)> done) = 0;
+  /// The fault as it is listed then, with its id. Refused where faults are not enabled, or with the field at fault.
+  virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;
+  /// One, or all of them: how many there were.
+  virtual std::size_t remove_faults(std::optional<std::uint64_t> id) = 0;
+};
+
+}  // namespace crema
