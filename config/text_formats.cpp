@@ -13,6 +13,7 @@
 
 #include "config/registry.hpp"
 #include "core/currency_codes.hpp"
+#include "core/nested.hpp"
 
 namespace crema::config {
 
@@ -102,9 +103,7 @@ class numbering_plan {
   std::string trunk_prefix_, example_;
 };
 
-bool has_phone_numbers(const record_type* type) {
-  return std::any_of(type->fields.begin(), type->fields.end(), [](const auto& f) { return f.format == text_format::phone_number; });
-}
+bool has_phone_numbers(const record_type* type) { return has_format(*type, text_format::phone_number); }
 
 // cctz also takes the path of a file, and "localtime". Those may mean another zone on each node.
 std::optional<cctz::time_zone> find_time_zone(const std::string& name) {

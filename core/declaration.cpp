@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <span>
 #include <stdexcept>
 
 #include <crema/system_builder.hpp>
 #include <crema/text.hpp>
 #include "core/codec.hpp"
+#include "core/nested.hpp"
 #include "core/permissions.hpp"
 
 namespace crema {
@@ -25,6 +27,53 @@ const Entry* find_by(const std::vector<Entry>& all, const Key& key) noexcept {
 
 [[noreturn]] void mistake(const std::string& text) { throw std::logic_error("system declaration: " + text); }
 
+// The item of a list, at any depth; any other field is itself.
+const field_spec& item_of(const field_spec& f) noexcept { return f.kind == field_kind::list ? item_of(f.parts.front()) : f; }
+
+std::span<const std::size_t> inner_path(const finder_declaration& finder, std::size_t i) noexcept {
+  return i < finder.inner.size() ? std::span(finder.inner[i]) : std::span<const std::size_t>();
+}
+
+// An empty list has no values, and neither has a record or a list that is null.
+void gather_values(const field_spec& f, const void* holder, std::span<const std::size_t> inner, std::vector<scalar>& found) {
+  const auto s = f.get(holder);
+  if (!f.has_parts()) return found.push_back(s);
+  const auto* const parts = std::get_if<nested>(&s);
+  if (parts == nullptr) return;
+  if (f.kind == field_kind::record) return gather_values(f.parts[inner.front()], parts->object, inner.subspan(1), found);
+  for (std::size_t i = 0; i < parts->size(); ++i) gather_values(parts->field_at(i), parts->holder_at(i), inner, found);
+}
+
+void check_inside(const resource_declaration& r, const finder_declaration& finder) {
+  const auto it = "finder '" + finder.name + "' of '" + r.collection + "' ";
+  if (finder.up_to || !finder.among.empty() || finder.sum_of)
+    mistake(it + "looks into a record or a list; only finder() and plain_finder() can");
+  std::set<std::string_view> parameters;
+  std::size_t in_lists = 0;
+  for (std::size_t i = 0; i < finder.fields.size(); ++i) {
+    const auto* f = &r.row->fields[finder.fields[i]];
+    bool is_in_list = f->kind == field_kind::list;
+    for (const auto at : inner_path(finder, i)) {
+      f = &item_of(*f).parts[at];
+      is_in_list = is_in_list || f->kind == field_kind::list;
+    }
+    const std::string name(f->name);
+    if (item_of(*f).has_parts()) mistake(it + "compares the record '" + name + "'; name one of its fields, with inside(…)");
+    if (!parameters.insert(f->name).second) mistake(it + "has two parameters called '" + name + "'");
+    if (is_in_list && ++in_lists > 1) mistake(it + "has two parameters in lists; declare a finder for each");
+  }
+}
+
+void check_fields(const record_type& type) {
+  const auto of = " of '" + std::string(type.name) + "' ";
+  for_each_field(type.fields, [&](const field_spec& f) {
+    if (std::ranges::any_of(f.name, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
+      mistake("a member" + of + "has a quote, a backslash or a control character in its name");
+    if (f.kind == field_kind::list && f.max_items == 0)
+      mistake("the list '" + std::string(f.name) + "'" + of + "has no bound on its length; add .items(fewest, most) to its field");
+  });
+}
+
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
   if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', as the number of each row is already");
@@ -36,6 +85,7 @@ void check_resource(const resource_declaration& r, std::set<std::string>& collec
       if (at >= r.row->fields.size()) mistake(names + "a member that is not in the field list");
     for (const auto literal : f.among)
       if (literal >= std::ssize(r.row->fields[f.fields.front()].literals)) mistake(names + "a literal that its field does not have");
+    if (f.looks_inside(*r.row)) check_inside(r, f);
   }
   if (const auto wrong = mistake_in_grants(r); !wrong.empty()) mistake(wrong);
 }
@@ -45,7 +95,7 @@ scalar sample_of(const field_spec& f, bool other) {
   switch (f.kind) {
     case field_kind::boolean: return other;
     case field_kind::decimal: return decimal{other ? 2 : 1};
-    case field_kind::text: return std::string_view(other ? "b" : "a");
+    case field_kind::text: return std::string_view(f.format == text_format::currency ? (other ? "USD" : "EUR") : (other ? "b" : "a"));
     case field_kind::literal: return static_cast<std::int64_t>(other ? f.literals.size() - 1 : 0);
     case field_kind::date: return std::int64_t{other ? 20210226 : 20210225};
     case field_kind::record:
@@ -56,19 +106,42 @@ scalar sample_of(const field_spec& f, bool other) {
   return std::int64_t{other ? 2 : 1};
 }
 
+// A list gets `items` equal items, or as many as it must have. All money is in one currency, so that an evolve can add it up.
+void set_sample(const field_spec& f, void* object, bool other, std::size_t items) {
+  if (!f.has_parts()) return f.set(object, sample_of(f, other));
+  void* const parts = f.reset(object);
+  if (f.kind == field_kind::record)
+    for (const auto& part : f.parts) set_sample(part, parts, other && part.format != text_format::currency, items);
+  for (std::size_t i = 0; f.kind == field_kind::list && i < std::max(items, f.min_items); ++i)
+    set_sample(f.parts.front(), f.append(parts), other, items);
+}
+
+// An evolve may rely on the items that its decision has seen, so no list is empty: a state's have an item at each sample of an index.
+std::shared_ptr<void> with_samples_in_lists(const record_type& type, std::size_t items) {
+  auto object = type.make();
+  for (const auto& f : type.fields)
+    if (f.has_parts()) set_sample(f, object.get(), false, items);
+  return object;
+}
+
 // What the state has under the same name as the event has to depend on it: a field that was added to both, and that an evolve does not
 // take, would be lost without a word.
 void check_evolve(const context_declaration& c, const event_handler& h) {
-  const auto after = [&](const field_spec& kept, const field_spec& told, const scalar& value) {
-    const auto state = c.state->make(), event = h.type->make();
-    told.set(event.get(), value);
-    h.evolve(state.get(), event.get());
-    return ordered_key(kept.get(state.get()));  // a text of it: the state goes
+  const auto is_lost = [&](const field_spec& kept, const field_spec& told) {
+    std::shared_ptr<void> events[2], states[2];
+    for (const std::size_t i : {0U, 1U}) {
+      events[i] = with_samples_in_lists(*h.type, 1);
+      states[i] = with_samples_in_lists(*c.state, 3);
+      set_sample(told, events[i].get(), i == 1, 1);
+      try {
+        h.evolve(states[i].get(), events[i].get());
+      } catch (const std::exception&) { return false; }  // no decision makes such an event, so it shows nothing
+    }
+    return told.get(events[0].get()) != told.get(events[1].get()) && kept.get(states[0].get()) == kept.get(states[1].get());
   };
   for (const auto& told : h.type->fields) {
     const auto* kept = find_by<&field_spec::name>(c.state->fields, told.name);
-    const auto one = sample_of(told, false), other = sample_of(told, true);
-    if (kept != nullptr && one != other && after(*kept, told, one) == after(*kept, told, other))
+    if (kept != nullptr && is_lost(*kept, told))
       mistake("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
               "'; compose the state of the event, or take the field");
   }
@@ -110,21 +183,58 @@ bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) c
 }
 
 result<value> text_formats::canonical(value command) const {
-  for (const auto& f : command.type().fields) {
-    if (!parse || f.format == text_format::any) continue;
-    const auto sent = f.get(command.data());
+  if (!parse) return command;
+  std::optional<rejection> refused;
+  replace_values(command, [&](const field_place& at, const scalar& sent) -> std::optional<replacement> {
     const auto* const text = std::get_if<std::string_view>(&sent);
-    if (text == nullptr) continue;
-    const auto parsed = parse(f.format, *text);
-    if (!parsed) return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " must " + parsed.why().detail + ".");
-    if (*parsed != *text) command = command.with(f, *parsed);
-  }
+    const bool is_of_money = at.outer != nullptr && at.outer->field.is_money;  // checked when it was read, or not sent
+    if (refused || text == nullptr || at.field.format == text_format::any || is_of_money) return std::nullopt;
+    auto parsed = parse(at.field.format, *text);
+    if (!parsed) refused = rejection::invalid(at.path(), "Field " + in_quotes(at.path()) + " must " + parsed.why().detail + ".");
+    return parsed && *parsed != *text ? std::optional(replacement{std::move(*parsed)}) : std::nullopt;
+  });
+  if (refused) return std::move(*refused);
   return command;
 }
 
 bool finder_declaration::finds(const scalar& first) const noexcept {
   const auto* literal = std::get_if<std::int64_t>(&first);
   return among.empty() || (literal != nullptr && std::find(among.begin(), among.end(), *literal) != among.end());
+}
+
+const field_spec& finder_declaration::parameter(const record_type& row, std::size_t i) const noexcept {
+  const auto* f = &item_of(row.fields[fields[i]]);
+  for (const auto at : inner_path(*this, i)) f = &item_of(f->parts[at]);
+  return *f;
+}
+
+std::string finder_declaration::path(const record_type& row, std::size_t i) const {
+  const auto* f = &row.fields[fields[i]];
+  std::string names(f->name);
+  for (const auto at : inner_path(*this, i)) {
+    f = &item_of(*f).parts[at];
+    names.append(".").append(f->name);
+  }
+  return names;
+}
+
+bool finder_declaration::looks_inside(const record_type& row) const noexcept {
+  return !row.is_flat && std::ranges::any_of(fields, [&](std::size_t at) { return row.fields[at].has_parts(); });
+}
+
+std::vector<std::vector<scalar>> finder_declaration::arguments_of(const value& row) const {
+  std::vector<std::vector<scalar>> all(1);
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    std::vector<scalar> values;
+    gather_values(row.type().fields[fields[i]], row.data(), inner_path(*this, i), values);
+    std::sort(values.begin(), values.end());
+    values.erase(std::unique(values.begin(), values.end()), values.end());
+    std::vector<std::vector<scalar>> longer;
+    for (const auto& before : all)
+      for (const auto& s : values) longer.emplace_back(before).push_back(s);
+    all = std::move(longer);
+  }
+  return all;
 }
 
 std::string_view name_of(const verb_declaration& v) noexcept {
@@ -217,9 +327,7 @@ void system_declaration::check() const {
   std::set<std::string_view> types;
   for (const auto* t : all_types()) {
     if (!types.insert(t->name).second) mistake("two types are called '" + std::string(t->name) + "'");
-    for (const auto& f : t->fields)
-      if (std::ranges::any_of(f.name, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
-        mistake("a member of '" + std::string(t->name) + "' has a quote, a backslash or a control character in its name");
+    check_fields(*t);
   }
   for (const auto& c : contexts)
     for (const auto& h : c.events) check_evolve(c, h);
@@ -264,13 +372,33 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
   return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
 }
 
+finder_declaration detail::looking_inside(finder_declaration finder, const record_type& row,
+                                          const std::vector<std::vector<std::size_t>>& offsets) {
+  for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < row.fields.size(); ++i) {  // check() reports one that is not there
+    const auto* f = &row.fields[finder.fields[i]];
+    auto& positions = finder.inner.emplace_back();
+    for (const auto offset : offsets[i]) {
+      const auto& parts = item_of(*f).parts;
+      const auto part = std::ranges::find(parts, offset, &field_spec::offset);
+      if (part == parts.end())
+        mistake("finder '" + finder.name + "' names a member that is not in the field list of '" + std::string(f->name) + "'");
+      positions.push_back(static_cast<std::size_t>(part - parts.begin()));
+      f = &*part;
+    }
+  }
+  return finder;
+}
+
 finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
                                   std::vector<std::size_t> group_by) {
   const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
   if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
   for (const auto& f : r.row->fields)
-    if (f.kind != field_kind::integer && !f.nullable)
+    if (f.kind != field_kind::integer && !f.is_money && !f.nullable)
       mistake("'" + name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
+  for (const auto by : group_by)
+    if (by < r.row->fields.size() && r.row->fields[by].has_parts())
+      mistake("'" + name + "' cannot group by '" + std::string(r.row->fields[by].name) + "'; give the row a field of its own to group by");
   return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
 }
 

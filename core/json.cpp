@@ -92,6 +92,8 @@ void put_text(text_appender& out, std::string_view text) {
   out.push_back('"');
 }
 
+[[gnu::noinline]] void put_parts(text_appender& out, const nested& value, time_form times, bool with_hidden);
+
 void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_form times) {
   if (const auto* i = std::get_if<std::int64_t>(&s)) {
     if (f.kind == field_kind::integer) return (void)out.append_number(*i);
@@ -111,9 +113,29 @@ void put_scalar(text_appender& out, const field_spec& f, const scalar& s, time_f
     out.append(*b ? "true" : "false");
   } else if (const auto* d = std::get_if<decimal>(&s)) {
     append_text(out.flush(), *d);
+  } else if (const auto* parts = std::get_if<nested>(&s)) {
+    put_parts(out, *parts, times, false);
   } else {
     out.append("null");
   }
+}
+
+void put_parts(text_appender& out, const nested& value, time_form times, bool with_hidden) {
+  const bool is_list = value.field->kind == field_kind::list;
+  out.push_back(is_list ? '[' : '{');
+  bool is_first = true;
+  for (std::size_t i = 0, size = value.size(); i < size; ++i) {
+    const auto& f = value.field_at(i);
+    if (f.hidden && !with_hidden) continue;
+    if (!std::exchange(is_first, false)) out.push_back(',');
+    if (!is_list) out.append("\"").append(f.name).append("\":");
+    const auto s = f.get(value.holder_at(i));
+    if (const auto* parts = std::get_if<nested>(&s))
+      put_parts(out, *parts, times, with_hidden);
+    else
+      put_scalar(out, f, s, times);
+  }
+  out.push_back(is_list ? ']' : '}');
 }
 
 // The text that `put` appends.
@@ -167,9 +189,17 @@ bool take_zone(std::string_view& text, int& minutes_east) {
 std::string to_text(const field_spec& f, const void* object, time_form times) {
   const auto s = f.get(object);
   if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
-  const auto json = text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
+  const auto json = to_json_text(f, s, times);
   if (json == "null") return {};
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
+}
+
+std::string to_json_text(const field_spec& f, const scalar& s, time_form times) {
+  return text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
+}
+
+std::string to_stored_json(const nested& value) {
+  return text_by([&](text_appender& out) { put_parts(out, value, time_form::rfc3339, true); });
 }
 
 std::string to_iso_text(timestamp t, time_form form) {

@@ -51,8 +51,15 @@ bool parse_iso_text(std::string_view text, timestamp& out);
 /// Appends a JSON string, quoted and escaped. `text` is UTF-8.
 void append_json_text(std::string& out, std::string_view text);
 
-/// A field's value as plain text: "Made", "2021-05-05", "2.5"; empty where it is null.
+/// A field's value as plain text: "Made", "2021-05-05", "2.5"; JSON for a record or a list; empty where it is null.
 std::string to_text(const field_spec& f, const void* object, time_form times = time_form::basic);
+
+/// A value of the field `f` as JSON text.
+std::string to_json_text(const field_spec& f, const scalar& s, time_form times = time_form::basic);
+/// A record or a list with its hidden parts, for a copy that the node reads back.
+std::string to_stored_json(const nested& value);
+/// Reads such a text into the field `f` of `object`, and checks no limits. Throws std::invalid_argument if it is of another type.
+void set_from_stored_json(const field_spec& f, void* object, std::string_view text);
 
 /// Appends `"orderId":1,"status":"Made"` — the visible fields in order, without braces; nothing for a type without fields.
 void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times = time_form::basic);
@@ -61,6 +68,7 @@ void append_json_fields(text_appender& out, const record_type& type, const void*
 
 /// A record from a JSON object, checked against the field list: unknown and misspelt fields (invalid, with the nearest known name),
 /// wrong types (malformed), limits (invalid), required fields (invalid). A number sent as a text is a number.
+/// A rejection names a nested field by its path, "lines[2].qty". A nested value is read as a whole: parts that are left out are defaults.
 /// `ignored` are names that may be there and mean nothing here (the status of a PATCH that chose the command).
 /// `shown`: the aggregate as the sender reads it. What it shows and the command cannot change may be sent back: null means nothing, and
 /// what else was sent is in `as_read`.

@@ -9,13 +9,16 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <crema/text.hpp>
 #include "base/text/text.hpp"
+#include "core/currency_codes.hpp"
 #include "core/json.hpp"
+#include "core/nested.hpp"
 
 namespace crema {
 
@@ -148,22 +151,23 @@ rejection unknown_literal(const field_spec& f, std::string_view text) {
   return rejection::invalid(std::string(f.name), must(f, "be " + wanted(f) + "; did you mean " + in_quotes(near) + "?"));
 }
 
-rejection unknown_field(const record_type& type, std::string_view name) {
+// `outer`: the path of the record, with a dot.
+rejection unknown_field(const field_list& fields, const std::string& outer, std::string_view name) {
   std::vector<std::string_view> known, shown;
-  for (const auto& f : type.fields) {
+  for (const auto& f : fields) {
     if (f.hidden) continue;
     known.push_back(f.name);
     known.insert(known.end(), f.aliases.begin(), f.aliases.end());
     shown.push_back(f.name);
   }
-  std::string detail = "There is no field " + in_quotes(name);
+  std::string detail = "There is no field " + in_quotes(outer + std::string(name));
   if (const auto near = nearest(name, known); !near.empty())
     detail += "; did you mean " + in_quotes(near) + "?";
   else if (shown.empty())
     detail += "; leave it out.";
   else
     detail += "; the fields are " + listed(shown) + ".";
-  return rejection::invalid(name.size() > nearest_length_max ? std::string{} : std::string(name), std::move(detail));
+  return rejection::invalid(name.size() > nearest_length_max ? std::string{} : outer + std::string(name), std::move(detail));
 }
 
 bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n'; }
@@ -260,8 +264,19 @@ std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
   return std::nullopt;
 }
 
-// Puts what was sent into the field of `object`, or says why not.
-std::optional<rejection> set_field(const field_spec& f, void* object, const json& sent) {
+// Where a document comes from.
+enum class origin : std::uint8_t {
+  request,
+  sent_back,  // parts of a value that is only compared with the present one, so they need not be within the limits of a request
+  stored,     // to_stored_json
+};
+
+std::optional<rejection> set_scalar(const field_spec& f, void* object, const json& sent, origin from) {
+  const bool is_trusted = from == origin::stored || (from == origin::sent_back && f.format == text_format::currency);
+  if (is_trusted && f.kind == field_kind::text && sent.is_string()) {
+    f.set(object, std::string_view(sent.get_ref<const std::string&>()));
+    return std::nullopt;
+  }
   std::string scratch;
   auto form = form_of(f, sent, scratch);
   if (!form) return form.why();
@@ -271,9 +286,87 @@ std::optional<rejection> set_field(const field_spec& f, void* object, const json
     if (!kept) return unacceptable(f, std::string(f.keep_rule));
     *form = scalar(std::string_view(*kept));
   }
-  if (auto why = beyond_limits(f, *form)) return why;
+  if (auto why = from == origin::request ? beyond_limits(f, *form) : std::nullopt) return why;
   f.set(object, *form);
   return std::nullopt;
+}
+
+// Rejections take their field's name from its description. This one has the path as its name.
+class named_by_path {
+ public:
+  explicit named_by_path(const field_place& at) : path_(at.path()), field_(at.field) { field_.name = path_; }
+  named_by_path(const named_by_path&) = delete;
+  const field_spec& operator*() const noexcept { return field_; }
+
+ private:
+  std::string path_;
+  field_spec field_;
+};
+
+rejection missing(const field_spec& f) {
+  return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + wanted(f) + ".");
+}
+rejection sent_twice(const field_spec& f) { return unacceptable(f, "be sent once, under one of its names"); }
+rejection null_refused(const field_spec& f) { return unacceptable(f, "not be null here; leave it out to keep what there is"); }
+
+rejection wrong_count(const field_spec& f, std::size_t count) {
+  const auto range = f.min_items == 0 ? "at most " : "between " + std::to_string(f.min_items) + " and ";
+  return unacceptable(f, "have " + range + std::to_string(f.max_items) + " items; it has " + std::to_string(count));
+}
+
+std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from);
+
+// A day that is not known is answered as null, also where the member is no std::optional. False: the field has no null.
+bool set_null(const field_spec& f, void* object, origin from) {
+  const bool is_unknown_day = from != origin::request && f.kind == field_kind::date;
+  if (f.nullable || is_unknown_day) f.set(object, f.nullable ? scalar() : scalar(std::int64_t{0}));
+  return f.nullable || is_unknown_day;
+}
+
+std::optional<rejection> set_items(const field_place& at, void* list, const json& sent, origin from) {
+  const auto& f = at.field;
+  if (from == origin::request && (sent.size() < f.min_items || sent.size() > f.max_items))
+    return wrong_count(*named_by_path(at), sent.size());
+  for (std::size_t i = 0; i < sent.size(); ++i) {
+    void* const item = f.append(list);
+    if (sent[i].is_null() && set_null(f.parts.front(), item, from)) continue;
+    if (auto why = set_value({f.parts.front(), &at, i}, item, sent[i], from)) return why;
+  }
+  return std::nullopt;
+}
+
+std::optional<rejection> set_members(const field_place& at, void* record, const json& sent, origin from) {
+  const auto& fields = at.field.parts;
+  std::vector<bool> is_set(fields.size());
+  for (const auto& [name, j] : sent.get_ref<const json::object_t&>()) {
+    const auto* const f = find_field(fields, name);
+    if (f == nullptr || (f->hidden && from != origin::stored)) return unknown_field(fields, at.path() + ".", name);
+    const field_place part{*f, &at, static_cast<std::size_t>(f - fields.data())};
+    if (j.is_null()) {
+      if (f->omittable && from == origin::request) return null_refused(*named_by_path(part));
+      set_null(*f, record, from);
+      continue;
+    }
+    if (is_set[part.index]) return sent_twice(*named_by_path(part));
+    if (auto why = set_value(part, record, j, from)) return why;
+    is_set[part.index] = true;
+  }
+  for (std::size_t i = 0; i < fields.size() && from == origin::request; ++i)
+    if (fields[i].required && !fields[i].hidden && !is_set[i]) return missing(*named_by_path({fields[i], &at, i}));
+  return std::nullopt;
+}
+
+std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from) {
+  const auto& f = at.field;
+  if (f.kind == field_kind::list && sent.is_array()) return set_items(at, f.reset(object), sent, from);
+  if (f.kind == field_kind::record && sent.is_object()) return set_members(at, f.reset(object), sent, from);
+  if (!set_scalar(f, object, sent, from)) return std::nullopt;
+  return set_scalar(*named_by_path(at), object, sent, from);  // again, so that only a mistake pays for the path
+}
+
+// Puts what was sent into the field of `object`, or says why not. `parts_from`: of a record or a list.
+std::optional<rejection> set_field(const field_spec& f, void* object, const json& sent, origin parts_from) {
+  return f.has_parts() ? set_value({f}, object, sent, parts_from) : set_scalar(f, object, sent, origin::request);
 }
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
@@ -292,7 +385,7 @@ class sent_back {
     if (row_ == nullptr) row_ = shown_->make();
     if (sent.is_null())
       f.set(row_.get(), scalar{});
-    else if (auto why = set_field(f, row_.get(), sent))
+    else if (auto why = set_field(f, row_.get(), sent, origin::sent_back))
       return why;
     fields_.push_back(static_cast<std::size_t>(&f - shown_->fields.data()));
     return std::nullopt;
@@ -317,27 +410,24 @@ result<value> read_fields(const record_type& type, sent_back& back, const json& 
     const auto* f = type.find(name);
     if (f == nullptr || f->hidden) {
       const auto* read_only = back.shown(name);
-      if (read_only == nullptr) return unknown_field(type, name);
+      if (read_only == nullptr) return unknown_field(type.fields, {}, name);
       if (j.is_null()) continue;
       if (auto why = back.add(*read_only, j)) return std::move(*why);
     } else if (!j.is_null()) {
       const auto at = static_cast<std::size_t>(f - type.fields.data());
-      if (sent[at]) return unacceptable(*f, "be sent once, under one of its names");
-      if (auto why = set_field(*f, made.get(), j)) return std::move(*why);
+      if (sent[at]) return sent_twice(*f);
+      if (auto why = set_field(*f, made.get(), j, origin::request)) return std::move(*why);
       sent[at] = true;
     } else if (f->omittable) {
       const auto* read = back.shown(name);
-      if (read == nullptr || !read->nullable) return unacceptable(*f, "not be null here; leave it out to keep what there is");
+      if (read == nullptr || !read->nullable) return null_refused(*f);
       (void)back.add(*read, j);
     } else if (f->nullable) {  // for any other field, null is the same as not sent
       f->set(made.get(), scalar{});
     }
   }
-  for (std::size_t i = 0; i < sent.size(); ++i) {
-    const auto& f = type.fields[i];
-    if (f.required && !sent[i])
-      return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + wanted(f) + ".");
-  }
+  for (std::size_t i = 0; i < sent.size(); ++i)
+    if (type.fields[i].required && !sent[i]) return missing(type.fields[i]);
   return value(type, std::move(made));
 }
 
@@ -400,6 +490,12 @@ result<std::pair<value, as_read>> read_record(const record_type& type, const rec
   return std::pair(std::move(*made), std::move(back).take());
 }
 
+void set_from_stored_json(const field_spec& f, void* object, std::string_view text) {
+  const auto document = parse_json(text, std::numeric_limits<std::size_t>::max());
+  const auto why = document ? set_value({f}, object, *document, origin::stored) : document.why();
+  if (why) throw std::invalid_argument(why->detail);
+}
+
 json json_schema(const field_spec& f) {
   json schema;
   switch (f.kind) {
@@ -418,6 +514,7 @@ json json_schema(const field_spec& f) {
   if (is_number && f.min != lowest) schema["minimum"] = f.min;
   if (is_number && f.max != highest) schema["maximum"] = f.max;
   if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
+  if (f.is_money) schema["x-money"] = {{"digits0", currencies_with_0_digits}, {"digits3", currencies_with_3_digits}};
   if (f.min_items > 0) schema["minItems"] = f.min_items;
   if (f.nullable && !f.omittable) {  // of a partial update null is refused, though an absent member stands for "not sent"
     schema["type"] = json::array({schema["type"], "null"});

@@ -1,5 +1,6 @@
 #include <crema/money.hpp>
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "core/currency_codes.hpp"
@@ -32,21 +33,26 @@ T or_domain_error(result<T> r) {
 }  // namespace
 
 field_list money::fields() {
+  static const auto pattern = [] {
+    auto codes = "^(" + std::string(currency_codes) + ")$";
+    std::ranges::replace(codes, ' ', '|');
+    return codes;
+  }();
   const auto known = [](std::string_view code) { return is_currency_code(code) ? std::optional(std::string(code)) : std::nullopt; };
   return {field<&money::amount>("amount").must().means("In minor units of the currency: 1250 is 12.50 EUR.").such_as("1250"),
           field<&money::currency>("currency")
               .must()
               .length(3, 3)
               .is_a(text_format::currency)
-              .kept_as(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", "^[A-Z]{3}$")
+              .kept_as(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", pattern)
               .such_as("\"EUR\"")};
 }
 
 bool is_currency_code(std::string_view code) noexcept { return has_code(code, currency_codes); }
 
 int minor_digits(std::string_view currency) noexcept {
-  if (has_code(currency, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF XXX")) return 0;
-  return has_code(currency, "BHD IQD JOD KWD LYD OMR TND") ? 3 : 2;
+  if (has_code(currency, currencies_with_0_digits)) return 0;
+  return has_code(currency, currencies_with_3_digits) ? 3 : 2;
 }
 
 std::string to_text(const money& m) {

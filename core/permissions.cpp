@@ -46,6 +46,9 @@ std::string mistake_in_grants(const resource_declaration& r) {
   };
   for (const auto& g : r.grants) {
     if (g.own && *g.own >= r.row->fields.size()) return "a grant of '" + r.collection + "' names a member that is not in the field list";
+    if (g.own && r.row->fields[*g.own].has_parts())
+      return "a grant of '" + r.collection + "' is by '" + std::string(r.row->fields[*g.own].name) +
+             "', which is a record or a list; name a plain field";
     for (const auto& what : g.may)
       if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', which nobody can";
   }

@@ -3,7 +3,23 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "core/nested.hpp"
+
 namespace crema {
+
+namespace {
+
+// To a caller, who does not see hidden parts.
+bool looks_the_same(const scalar& a, const scalar& b) {
+  const auto *x = std::get_if<nested>(&a), *y = std::get_if<nested>(&b);
+  if (x == nullptr || y == nullptr) return a == b;
+  if (x->size() != y->size()) return false;
+  for (std::size_t i = 0; i < x->size(); ++i)
+    if (const auto& f = x->field_at(i); !f.hidden && !looks_the_same(f.get(x->holder_at(i)), f.get(y->holder_at(i)))) return false;
+  return true;
+}
+
+}  // namespace
 
 std::size_t nested::size() const noexcept { return field->vector != nullptr ? field->vector->size(object) : field->parts.size(); }
 const field_spec& nested::field_at(std::size_t i) const noexcept { return field->parts[field->vector != nullptr ? 0 : i]; }
@@ -20,6 +36,7 @@ bool operator==(const nested& a, const nested& b) { return a.size() == b.size() 
 
 void field_spec::mark(bool field_spec::*flag) noexcept {
   this->*flag = true;
+  if (is_money) return;
   for (auto& part : parts) part.mark(flag);
 }
 
@@ -27,7 +44,8 @@ field_spec&& field_spec::items(std::size_t fewest, std::size_t most) && {
   auto* list = this;
   while (list->kind == field_kind::list && list->max_items != 0) list = &list->parts.front();
   if (list->kind != field_kind::list || most == 0 || fewest > most)
-    throw std::logic_error("field '" + std::string(name) + "': call items(fewest, most) once for each list, with 0 < most >= fewest");
+    throw std::logic_error("field '" + std::string(name) +
+                           "': call items(fewest, most) once for each list, with most >= 1 and most >= fewest");
   list->min_items = fewest;
   return with(list->max_items, most);
 }
@@ -64,19 +82,16 @@ void detail::copy_nested(const field_spec& f, void* member, const nested& from) 
   }
 }
 
-record_type::record_type(const record_traits& traits) : record_traits(traits), fields(list_fields()), defaults(make()) {}
+record_type::record_type(const record_traits& traits)
+    : record_traits(traits), fields(list_fields()), defaults(make()), is_flat(std::ranges::none_of(fields, &field_spec::has_parts)) {}
 
 std::shared_ptr<void> record_type::own(void* object) const { return {object, destroy}; }
 
-const field_spec* record_type::find(std::string_view field_name) const noexcept {
-  for (const auto& f : fields)
-    if (f.name == field_name || std::ranges::find(f.aliases, field_name) != f.aliases.end()) return &f;
-  return nullptr;
-}
+const field_spec* record_type::find(std::string_view field_name) const noexcept { return find_field(fields, field_name); }
 
 const field_spec* changed_since(const as_read& sent, const void* present) {
   for (const auto at : sent.fields)
-    if (const auto& f = sent.row.type().fields[at]; f.get(sent.row.data()) != f.get(present)) return &f;
+    if (const auto& f = sent.row.type().fields[at]; !looks_the_same(f.get(sent.row.data()), f.get(present))) return &f;
   return nullptr;
 }
 

@@ -5,10 +5,17 @@
 #include <map>
 
 #include <crema/declaration.hpp>
+#include <crema/money.hpp>
 #include <crema/saturating_add.hpp>
 #include "core/codec.hpp"
 
 namespace crema {
+
+namespace {
+
+const money& money_in(const field_spec& f, const void* row) { return *static_cast<const money*>(std::get<nested>(f.get(row)).object); }
+
+}  // namespace
 
 bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order) {
   const auto is_older = [](const stored_row& x, const stored_row& y) { return std::pair(x.created, x.id) < std::pair(y.created, y.id); };
@@ -31,8 +38,8 @@ void cut_page(std::vector<stored_row>& rows, const page_request& request) {
   if (rows.size() > request.limit) rows.resize(request.limit);
 }
 
-std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
-  if (rows.empty()) return {};
+result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
+  if (rows.empty()) return rows;
   const auto& type = rows.front().row.type();
   auto kept = sum.fields;
   kept.insert(kept.end(), sum.group_by.begin(), sum.group_by.end());
@@ -41,14 +48,22 @@ std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finde
   for (const auto& r : rows) {
     std::vector<scalar> key;
     for (const auto at : sum.group_by) key.push_back(type.fields[at].get(r.row.data()));
+    for (const auto& f : type.fields)
+      if (f.is_money && !f.nullable) key.emplace_back(std::string_view(money_in(f, r.row.data()).currency));
     auto& total = groups[std::move(key)];
-    if (!total) total = type.make();
+    const bool is_first = !total;
+    if (is_first) total = type.make();
     for (std::size_t at = 0; at < type.fields.size(); ++at) {
       const auto& f = type.fields[at];
-      if (std::find(kept.begin(), kept.end(), at) != kept.end())
+      if (std::find(kept.begin(), kept.end(), at) != kept.end() || (is_first && !f.nullable)) {
         f.set(total.get(), f.get(r.row.data()));
-      else if (!f.nullable)
+      } else if (f.is_money && !f.nullable) {
+        const auto both = add(money_in(f, total.get()), money_in(f, r.row.data()));
+        if (!both) return rejection::invalid({}, "The sum of '" + std::string(f.name) + "' does not fit in 64 bits; add up fewer rows.");
+        f.set(total.get(), nested{&f, &*both});
+      } else if (!f.nullable) {
         f.set(total.get(), saturating_add(std::get<std::int64_t>(f.get(total.get())), std::get<std::int64_t>(f.get(r.row.data()))));
+      }
     }
   }
   std::vector<stored_row> all;

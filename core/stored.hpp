@@ -98,6 +98,7 @@ struct finder_declaration;
 
 /// What `.sum(…)` declares: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped
 /// by, and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards.
-std::vector<stored_row> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
+/// Money that cannot be null is added up too: its currency is part of the group. Invalid if a sum of money does not fit in 64 bits.
+result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 
 }  // namespace crema

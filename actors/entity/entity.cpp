@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/telemetry/log.hpp"
+#include "core/nested.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
 
@@ -233,6 +234,10 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
+    } else if (auto why = too_long_a_list(*decided)) {
+      if (must_arrive(*d)) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
+      record_handled(*d, false, name_of(why->kind));
+      refuse(d, std::move(*why));
     } else {
       const bool taken = record(d, *decided, so_far ? std::move(so_far->held) : tickets{}, g.now);
       record_handled(*d, !taken, taken ? std::string_view() : name_of(rejection_kind::overloaded));
@@ -473,6 +478,10 @@ value entity::folded(const outcome& o) const {
   auto next = declaration().state->copy(state_.fields.data());
   storage::fold(declaration(), next.get(), o.events);
   return {*declaration().state, std::move(next)};
+}
+
+std::optional<rejection> entity::too_long_a_list(const outcome& o) const {
+  return declaration().state->is_flat || o.events.empty() ? std::nullopt : outgrows_bounds(state_.fields, folded(o));
 }
 
 // Only requests and asks can be told to wait: what must arrive is taken, whatever it adds.

@@ -185,6 +185,7 @@ class entity : public base_actor {
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;
   void release_answer(append_request& request, const delivery_ptr& d);
   value folded(const outcome& o) const;
+  std::optional<rejection> too_long_a_list(const outcome& o) const;
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   obstacle& make_obstacle() {

@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
+#include <span>
 #include <stdexcept>
 #include <stop_token>
 #include <thread>
@@ -251,6 +252,7 @@ std::optional<std::string> parameter_text(const field_spec& f, const scalar& s) 
   if (const auto* n = std::get_if<std::int64_t>(&s)) return text_of_number(f, *n);
   if (const auto* t = std::get_if<std::string_view>(&s)) return std::string(*t);
   if (const auto* b = std::get_if<bool>(&s)) return *b ? "t" : "f";
+  if (const auto* parts = std::get_if<nested>(&s)) return to_stored_json(*parts);
   if (const auto* d = std::get_if<decimal>(&s)) {
     std::string text;
     append_text(text, *d);
@@ -288,7 +290,9 @@ value row_from_columns(const record_type& type, const std::vector<connection::va
   for (std::size_t i = 0; i < type.fields.size(); ++i) {
     const auto& f = type.fields[i];
     const auto& text = texts[1 + i];
-    if (text)
+    if (text && f.has_parts())
+      set_from_stored_json(f, row.get(), *text);
+    else if (text)
       f.set(row.get(), scalar_from(f, *text));
     else if (f.nullable)
       f.set(row.get(), {});
@@ -299,14 +303,22 @@ value row_from_columns(const record_type& type, const std::vector<connection::va
 std::string key_of(const finder_declaration& finder, const record_type& type, const std::vector<scalar>& arguments) {
   std::string key = finder.name;
   for (std::size_t i = 0; i < arguments.size(); ++i)
-    key += '\0' + parameter_text(type.fields[finder.fields[i]], arguments[i]).value_or(std::string(1, '\1'));
+    key += '\0' + parameter_text(finder.parameter(type, i), arguments[i]).value_or(std::string(1, '\1'));
   return key;
 }
 
-std::string key_of(const finder_declaration& finder, const value& row) {
-  std::vector<scalar> values;
-  for (const auto field : finder.fields) values.push_back(row.type().fields[field].get(row.data()));
-  return key_of(finder, row.type(), values);
+std::vector<std::string> keys_of(const finder_declaration& finder, const value& row) {
+  std::vector<std::string> keys;
+  for (const auto& arguments : finder.arguments_of(row)) keys.push_back(key_of(finder, row.type(), arguments));
+  return keys;
+}
+
+// What a jsonb column contains (@>) if the argument finds its row: [{"productName":"tea"}].
+std::string containing(const field_spec& f, std::span<const std::size_t> inner, const scalar& argument) {
+  if (f.kind == field_kind::list) return "[" + containing(f.parts.front(), inner, argument) + "]";
+  if (f.kind != field_kind::record) return to_json_text(f, argument, time_form::rfc3339);
+  const auto& part = f.parts[inner.front()];
+  return "{\"" + std::string(part.name) + "\":" + containing(part, inner.subspan(1), argument) + "}";
 }
 
 std::string table_definition(const view_declaration& view, const std::string& schema) {
@@ -318,8 +330,14 @@ std::string table_definition(const view_declaration& view, const std::string& sc
   for (const auto& f : view.resource.finders) {
     if (f.sum_of) continue;
     std::string columns;
-    for (const auto field : f.fields) columns.append(sql_name(type.fields[field].name)).append(",");
-    sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
+    for (const auto field : f.fields) {
+      const auto column = sql_name(type.fields[field].name);
+      if (type.fields[field].has_parts())
+        sql.append("CREATE INDEX ON ").append(table).append(" USING gin (").append(column).append(" jsonb_path_ops);\n");
+      else
+        columns.append(column).append(",");
+    }
+    if (!columns.empty()) sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
   }
   return sql;
 }
@@ -350,15 +368,17 @@ class view_table final : public row_store {
     const bool is_new = id > highest_;
     const bool changes_old_row = !is_new && !asked_for_.empty();
     auto& e = changes_old_row ? find(id) : rows_[id];
-    const auto stays = [&](const finder_declaration* f) { return e.row && row && key_of(*f, e.row) == key_of(*f, row); };
+    const auto stays = [&](const finder_declaration* f) { return e.row && row && keys_of(*f, e.row) == keys_of(*f, row); };
     if (changes_old_row && !std::all_of(asked_for_.begin(), asked_for_.end(), stays)) {
       old_rows_changed_ = true;
       has_all_last_ids_ = false;
       for (const auto* const f : asked_for_)
         for (const auto* const r : {&e.row, &row})
-          if (*r) last_ids_.erase(key_of(*f, *r));
+          if (*r)
+            for (const auto& key : keys_of(*f, *r)) last_ids_.erase(key);
     } else if (is_new && row) {
-      for (const auto* const f : asked_for_) last_ids_[key_of(*f, row)] = id;
+      for (const auto* const f : asked_for_)
+        for (auto& key : keys_of(*f, row)) last_ids_[std::move(key)] = id;
     }
     e.row = std::move(row);
     if (!e.is_changed) changed_.push_back(id);
@@ -426,8 +446,8 @@ class view_table final : public row_store {
     std::vector<connection::value> parameters;
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       const auto& f = view_.resource.row->fields[finder.fields[i]];
-      parameters.push_back(parameter_text(f, arguments[i]));
-      sql.append(" AND ").append(sql_name(f.name)).append(" = $").append(std::to_string(parameters.size()));
+      parameters.push_back(f.has_parts() ? containing(f, finder.inner.at(i), arguments[i]) : parameter_text(f, arguments[i]));
+      sql.append(" AND ").append(sql_name(f.name)).append(f.has_parts() ? " @> $" : " = $").append(std::to_string(parameters.size()));
     }
     return std::stoull(*server_.query(sql, parameters).front().front());
   }

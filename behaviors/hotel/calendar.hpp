@@ -5,21 +5,22 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <crema/decider.hpp>
 #include "fields.hpp"
 
 namespace crema::hotel {
 
-/// Bytes of the list of stays to come. They do not overlap, so this is some years of them.
-inline constexpr std::size_t stays_bytes_max = 32768;
+/// Stays to come. They do not overlap, so this is more than four years of them.
+inline constexpr std::size_t stays_max = 1500;
 
-/// "20210505-20210508#11 20210510-…": arrival, departure and booking of each.
+struct stay : facts<start_date, end_date, booking> {};
+
+/// By arrival.
 struct stays {
-  std::string stays{};
-  static field_list fields() {
-    return {field<&stays::stays>("stays").length(0, stays_bytes_max).means("Arrival, departure and booking of each stay.")};
-  }
+  std::vector<stay> stays{};
+  static field_list fields() { return {field<&stays::stays>("stays").items(0, stays_max).means("The stays that are taken, by arrival.")}; }
 };
 
 /// What was over on this day is forgotten.

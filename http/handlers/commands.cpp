@@ -74,6 +74,25 @@ verb verb_of(method m) noexcept {
   }
 }
 
+void add_unkept_texts(std::string& asked, const field_list& fields, const json& object);
+
+void add_unkept_texts(std::string& asked, const field_spec& f, const json& sent) {
+  if (f.keep != nullptr) wire::put_bytes(asked, sent.is_string() ? sent.get_ref<const std::string&>() : dump_json(sent));
+  if (f.kind == field_kind::record) add_unkept_texts(asked, f.parts, sent);
+  if (f.kind == field_kind::list)
+    for (const auto& item : sent) add_unkept_texts(asked, f.parts.front(), item);
+}
+
+void add_unkept_texts(std::string& asked, const field_list& fields, const json& object) {
+  for (const auto& f : fields) {
+    if (f.keep == nullptr && !f.has_parts()) continue;
+    auto names = f.aliases;
+    names.push_back(f.name);
+    for (const auto name : names)
+      if (const auto at = object.find(name); at != object.end()) add_unkept_texts(asked, f, *at);
+  }
+}
+
 // What the command asks for, however its body was spelled: not the order of its members, nor how a number is written, nor whether a
 // default was sent. Of a text that is not kept as it was sent, the text that was sent, too.
 std::string what_is_asked(const command_request& command, const json& body) {
@@ -81,14 +100,7 @@ std::string what_is_asked(const command_request& command, const json& body) {
   wire::put_varint(asked, command.context);
   wire::put_varint(asked, command.id.value_or(0));
   encode_value(command.command, asked);
-  for (const auto& f : command.command.type().fields) {
-    if (f.keep == nullptr) continue;
-    auto names = f.aliases;
-    names.push_back(f.name);
-    for (const auto name : names)
-      if (const auto at = body.find(name); at != body.end())
-        wire::put_bytes(asked, at->is_string() ? at->get_ref<const std::string&>() : dump_json(*at));
-  }
+  add_unkept_texts(asked, command.command.type().fields, body);
   return asked;
 }
 

@@ -86,7 +86,9 @@ result<page> find_sums(const finder_call& f, const std::vector<scalar>& argument
   if (found->total > most)
     return rejection::invalid({}, "More than " + std::to_string(most) + " rows of '" + f.entry.declared->collection +
                                       "' match; raise runtime.sortRowsMax to add up so many.");
-  found->rows = sums_of(found->rows, f.finder);
+  auto sums = sums_of(found->rows, f.finder);
+  if (!sums) return sums.why();
+  found->rows = std::move(*sums);
   found->total = found->rows.size();
   cut_page(found->rows, wanted);
   return found;
@@ -106,9 +108,10 @@ result<page> find_rows(const finder_call& f, const std::vector<scalar>& argument
 action find_page(const finder_call& f) {
   const auto& type = *f.entry.declared->row;
   std::vector<scalar> arguments;
-  for (const auto at : f.finder.fields) {
-    const auto argument = from_text(type.fields[at], *f.c->target.parameter(type.fields[at].name));
-    if (!f.finder.among.empty() && !(argument && f.finder.finds(*argument))) return render(not_among(type.fields[at], f.finder), f.c->r);
+  for (std::size_t i = 0; i < f.finder.fields.size(); ++i) {
+    const auto& field = f.finder.parameter(type, i);
+    const auto argument = from_text(field, *f.c->target.parameter(field.name));
+    if (!f.finder.among.empty() && !(argument && f.finder.finds(*argument))) return render(not_among(field, f.finder), f.c->r);
     if (!argument) return render(as_parameter(argument.why()), f.c->r);
     arguments.push_back(*argument);
   }
@@ -135,8 +138,8 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
   const auto size = declared.plain_array ? s.settings.plain_array_max : s.settings.page_size_max;
   const auto paged = parse_paging(c->target, *entry.declared->row, size, size);
   if (!paged) return render(as_parameter(paged.why()), c->r);
-  for (const auto at : declared.fields) {
-    const auto& name = entry.declared->row->fields[at].name;
+  for (std::size_t i = 0; i < declared.fields.size(); ++i) {
+    const auto& name = declared.parameter(*entry.declared->row, i).name;
     if (c->target.parameter(name) == nullptr) return render(bad_parameter(name, "this parameter is required."), c->r);
   }
   if (const auto refused = refuse_reading(s, *c, entry, &declared)) return render(*refused, c->r);

@@ -106,7 +106,7 @@ bool offers(const resource_declaration& r, verb on) { return std::ranges::count(
 operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
   std::string names = "id|created";
   for (const auto& f : r.row->fields)
-    if (!f.hidden) names.append("|").append(f.name);
+    if (!f.hidden && !f.has_parts()) names.append("|").append(f.name);
   const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
   auto sort =
       query("sort", such_as(list_of(key), json::array({"created,desc"})),
@@ -120,12 +120,14 @@ operation page_operation(const resource_declaration& r, const std::string& summa
 
 operation finder_operation(const resource_declaration& r, const finder_declaration& f) {
   auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize");
-  for (const auto at : f.fields) {
-    auto field = r.row->fields[at];
+  for (std::size_t i = 0; i < f.fields.size(); ++i) {
+    const auto at = f.fields[i];
+    auto field = f.parameter(*r.row, i);
     if (!f.among.empty()) field.literals.clear();
     for (const auto literal : f.among) field.literals.push_back(r.row->fields[at].literals[static_cast<std::size_t>(literal)]);
     const bool most = f.up_to && at == f.fields.back();
-    o.parameters.push_back(parameter("query", field.name, true, parameter_schema(field), most ? "At most this." : "Exactly this."));
+    const auto compared = r.row->fields[at].has_parts() ? "Any `" + f.path(*r.row, i) + "` is exactly this." : "Exactly this.";
+    o.parameters.push_back(parameter("query", field.name, true, parameter_schema(field), most ? "At most this." : compared));
   }
   if (!f.plain_array) return o;
   o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))), {"Link"});

@@ -95,11 +95,74 @@ json property_of(const field_spec& f, time_form times) {
   return f.example.empty() ? property : such_as(property, json_or_throw(f.example));
 }
 
-json sent_property(const field_spec& f, time_form times) {
+json answered_property(const field_spec& f, time_form times);
+json sent_property(const field_spec& f, time_form times, bool may_be_null);
+
+// All members are answered. `required` lists them in the order of their declaration.
+void add_answered(json& object, const field_list& fields, time_form times) {
+  object["required"] = json::array();
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    object["properties"][std::string(f.name)] = answered_property(f, times);
+    object["required"].push_back(f.name);
+  }
+  object["additionalProperties"] = false;
+}
+
+void add_sent(json& object, const field_list& fields, time_form times) {
+  object.erase("required");
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    object["properties"][std::string(f.name)] = sent_property(f, times, !f.required && !f.omittable);
+    if (f.required) object["required"].push_back(f.name);
+  }
+  object["additionalProperties"] = false;
+}
+
+json answered_property(const field_spec& f, time_form times) {
+  auto property = property_of(f, times);
+  if (f.kind == field_kind::date && !f.required) add_null(property);  // a day that is not known yet
+  if (f.kind == field_kind::record) add_answered(property, f.parts, times);
+  if (f.kind == field_kind::list) {
+    property["items"] = answered_property(f.parts.front(), times);
+    property.erase("minItems");  // only requests are held to it
+  }
+  return property;
+}
+
+// Null where a part that is required has no example.
+json example_of(const field_spec& f);
+
+json example_of(const field_list& fields) {
+  json object = json::object();
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    auto example = f.required || !f.example.empty() ? example_of(f) : json();
+    if (example.is_null() && f.required) return nullptr;
+    if (!example.is_null()) object[std::string(f.name)] = std::move(example);
+  }
+  return object;
+}
+
+json example_of(const field_spec& f) {
+  if (!f.example.empty()) return json_or_throw(f.example);
+  if (!f.has_parts()) return nullptr;
+  if (f.kind == field_kind::list) {
+    const auto item = example_of(f.parts.front());
+    return item.is_null() ? item : json(std::max<std::size_t>(f.min_items, 1), item);
+  }
+  auto object = example_of(f.parts);
+  if (f.is_money) object["amount"] = std::clamp(object["amount"].get<std::int64_t>(), f.parts.front().min, f.parts.front().max);
+  return object;
+}
+
+json sent_property(const field_spec& f, time_form times, bool may_be_null) {
   auto property = property_of(f, times);
   drop_null(property);
   accept_other_forms(property, f);
-  if (!f.required && !f.omittable) add_null(property);
+  if (f.kind == field_kind::record) add_sent(property, f.parts, times);
+  if (f.kind == field_kind::list) property["items"] = sent_property(f.parts.front(), times, f.parts.front().nullable);
+  if (may_be_null) add_null(property);
   if (f.kind == field_kind::decimal) describe(property, "At most six places behind the point.");
   for (const auto other : f.aliases) describe(property, "May be sent as `" + std::string(other) + "` too.");
   return property;
@@ -135,18 +198,11 @@ json link_schema() { return object({{"href", text}}, {{"templated", yes_or_no}})
 json row_schema(const resource_declaration& r, time_form times) {
   auto schema = json_schema(*r.row);
   auto& properties = schema["properties"];
-  schema["required"] = json::array();
-  for (const auto& f : r.row->fields) {
-    if (f.hidden) continue;
-    const std::string name(f.name);
-    properties[name] = property_of(f, times);
-    if (f.kind == field_kind::date && !f.required) add_null(properties[name]);  // a day that is not known yet
-    if (!taken_by_a_command(r, name)) properties[name]["readOnly"] = true;
-    schema["required"].push_back(name);
-  }
+  add_answered(schema, r.row->fields, times);
+  for (const auto& f : r.row->fields)
+    if (!f.hidden && !taken_by_a_command(r, f.name)) properties[std::string(f.name)]["readOnly"] = true;
   if (!properties.contains("id")) properties["id"] = with(at_least(1), "readOnly", true);
   properties["_links"] = with(map_of(link_schema()), "readOnly", true);
-  schema["additionalProperties"] = false;
   return schema;
 }
 
@@ -166,13 +222,9 @@ void allow_additions(json& schema) {
 
 json body_schema(const resource_declaration& r, const verb_declaration& v, time_form times) {
   const auto& type = *v.command;
-  json schema = {{"title", type.name}, {"type", "object"}, {"additionalProperties", false}};
+  json schema = {{"title", type.name}, {"type", "object"}};
   auto& properties = schema["properties"] = json::object();
-  for (const auto& f : type.fields) {
-    if (f.hidden) continue;
-    properties[std::string(f.name)] = sent_property(f, times);
-    if (f.required) schema["required"].push_back(f.name);
-  }
+  add_sent(schema, type.fields, times);
   if (!v.status.empty()) {
     properties["status"] = {{"type", "string"}, {"const", v.status}};
     schema["required"].push_back("status");
@@ -204,13 +256,8 @@ json parameter_schema(const field_spec& f) {
 }
 
 json example_body(const verb_declaration& v) {
-  json body = json::object();
-  for (const auto& f : v.command->fields) {
-    if (f.hidden) continue;
-    if (!f.example.empty()) body[std::string(f.name)] = json_or_throw(f.example);
-    if (f.example.empty() && f.required) return nullptr;
-  }
-  if (!v.status.empty()) body["status"] = v.status;
+  auto body = example_of(v.command->fields);
+  if (!body.is_null() && !v.status.empty()) body["status"] = v.status;
   return body;
 }
 

@@ -33,7 +33,7 @@ std::optional<bool> take_direction(std::string_view& text) {
 rejection unknown_sort_field(std::string_view name, const record_type& row) {
   std::vector<std::string_view> known{"id", "created"};
   for (const auto& f : row.fields)
-    if (!f.hidden) known.push_back(f.name);
+    if (!f.hidden && !f.has_parts()) known.push_back(f.name);
   return malformed("sort", "sort: there is no field '" + std::string(name) + "', and a direction is 'asc' or 'desc', as in sort=id,desc." +
                                did_you_mean(name, known));
 }
@@ -47,6 +47,9 @@ std::optional<rejection> add_sort_keys(std::string_view text, const record_type&
     sort_key key{{}, descending};
     if (name != "id") {
       const auto f = std::ranges::find_if(row.fields, [&](const auto& spec) { return !spec.hidden && spec.name == name; });
+      if (f != row.fields.end() && f->has_parts())
+        return malformed("sort", "sort: '" + std::string(name) + "' is " + (f->kind == field_kind::list ? "an array" : "an object") +
+                                     ", which has no order; sort by a field that is a number, a text or a time.");
       if (f != row.fields.end())
         key.field = static_cast<std::size_t>(f - row.fields.begin());
       else if (name == "created")
@@ -104,6 +107,31 @@ void append_cell(std::string& out, std::string_view text, bool is_typed) {
   if (is_typed && !text.empty() && begin_formulas.find(text.front()) != std::string_view::npos) out += '\'';
   for (const char c : text) out.append(c == '"' ? 2 : 1, c);
   if (quoted) out += '"';
+}
+
+// A record has a column for each of its fields, "price.amount". A list is one cell of JSON.
+void append_names(std::string& out, const field_list& fields, const std::string& outer) {
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    if (f.kind == field_kind::record)
+      append_names(out, f.parts, outer + std::string(f.name) + ".");
+    else
+      out.append(",").append(outer).append(f.name);
+  }
+}
+
+// `object`: nullptr for a record that is null.
+void append_cells(std::string& out, const field_list& fields, const void* object, time_form times) {
+  for (const auto& f : fields) {
+    if (f.hidden) continue;
+    if (f.kind == field_kind::record) {
+      const auto s = object == nullptr ? scalar() : f.get(object);
+      const auto* const parts = std::get_if<nested>(&s);
+      append_cells(out, f.parts, parts == nullptr ? nullptr : parts->object, times);
+    } else {
+      append_cell(out, object == nullptr ? std::string() : to_text(f, object, times), f.kind == field_kind::text);
+    }
+  }
 }
 
 }  // namespace
@@ -237,7 +265,7 @@ std::string search_body(const resource_entry& entry, std::string_view base) {
   std::string out = "{\"_links\":{";
   for (const auto& f : entry.declared->finders) {
     auto url = finder_url(entry, base, f).append("{?");
-    for (const auto at : f.fields) url.append(entry.declared->row->fields[at].name).append(",");
+    for (std::size_t i = 0; i < f.fields.size(); ++i) url.append(f.parameter(*entry.declared->row, i).name).append(",");
     append_link(out, f.name, url.append("page,size,sort}"));
     out += ',';
   }
@@ -263,15 +291,13 @@ std::string links_body(const route_table& table, std::string_view base, std::str
 
 void append_csv_names(std::string& out, const record_type& type) {
   out += "id";
-  for (const auto& f : type.fields)
-    if (!f.hidden) out.append(",").append(f.name);
+  append_names(out, type.fields, {});
   out += end_of_line;
 }
 
 void append_csv_row(std::string& out, const record_type& type, const stored_row& row, time_form times) {
   out += std::to_string(row.id);
-  for (const auto& f : type.fields)
-    if (!f.hidden) append_cell(out, to_text(f, row.row.data(), times), f.kind == field_kind::text);
+  append_cells(out, type.fields, row.row.data(), times);
   out += end_of_line;
 }
 

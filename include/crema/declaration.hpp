@@ -59,7 +59,7 @@ struct event_handler {
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).
 struct finder_declaration {
   std::string name;                 ///< "findByPhoneNumber"
-  std::vector<std::size_t> fields;  ///< positions in the row's field list; the query parameter is the field's name
+  std::vector<std::size_t> fields;  ///< positions in the row's field list
   bool up_to = false;
   bool plain_array = false;  ///< answer a JSON array of rows with an id, oldest first, not HAL
   /// Positions of the literals of the one field that can be looked for; empty: any. Rows with others are not in the index: what is open is
@@ -69,7 +69,18 @@ struct finder_declaration {
   std::optional<std::size_t> sum_of{};
   std::vector<std::size_t> group_by{};  ///< … one for each combination of these fields
 
+  /// Empty, or one for each of `fields`: the way on through records, as positions among their fields. It passes through lists.
+  std::vector<std::vector<std::size_t>> inner{};
+
   bool finds(const scalar& first) const noexcept;
+  /// What argument `i` is compared with; its name is that of the query parameter. Of a list, it is the item.
+  const field_spec& parameter(const record_type& row, std::size_t i) const noexcept;
+  /// The names on the way to it: "lines.productName".
+  std::string path(const record_type& row, std::size_t i) const;
+  /// Whether it looks into a record or a list.
+  bool looks_inside(const record_type& row) const noexcept;
+  /// The distinct arguments that find the row, sorted: one set for each distinct item of a list. They are views of `row`.
+  std::vector<std::vector<scalar>> arguments_of(const value& row) const;
 };
 
 enum class verb : std::uint8_t { create, patch, replace, remove };

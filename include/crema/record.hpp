@@ -136,10 +136,12 @@ struct field_spec {
   void* reset(void* object) const { return renew(static_cast<std::byte*>(object) + offset); }
   /// Adds an item with its defaults. Returns it, for set() of parts[0]; the pointer is valid until the next item is added.
   void* append(void* list) const { return vector->append(list); }
-  /// Sets a flag of this field and of all that it contains.
+  /// Sets a flag of this field and of all that it contains. Money is one value: its parts stay as they are.
   void mark(bool field_spec::*flag) noexcept;
 
-  /// The bounds of a list's length; every list needs them. For a list of lists, call it once for each, from the outside in.
+  /// The bounds of a list's length; every list needs them. A request outside them is invalid, and a command that would make a list
+  /// in the state longer than `most` is a conflict. A view must keep the bounds of its rows itself.
+  /// For a list of lists, call it once for each, from the outside in.
   /// Throws std::logic_error where no list is left to bound.
   field_spec&& items(std::size_t fewest, std::size_t most) &&;
   // On a list, at_least, at_most, length, is_a and kept_as apply to each item. On money, at_least and at_most apply to the amount.
@@ -360,6 +362,7 @@ struct record_type : record_traits {
 
   field_list fields;
   std::shared_ptr<const void> defaults;  ///< what make() gives
+  bool is_flat;                          ///< no field is a record or a list
 
   std::shared_ptr<void> make() const { return copy(nullptr); }
   std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
@@ -427,7 +430,7 @@ struct as_read {
   value row;                        ///< of the aggregate's type; empty where there are none
   std::vector<std::size_t> fields;  ///< their positions
 };
-/// The first field that `present`, of the same type, has otherwise; nullptr where there is none.
+/// The first field that `present`, of the same type, has otherwise, hidden parts aside; nullptr where there is none.
 const field_spec* changed_since(const as_read& sent, const void* present);
 
 namespace detail {

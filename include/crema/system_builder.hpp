@@ -28,21 +28,68 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
   return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
 }
 finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
+
+/// The record that a member is, or has as its items.
+template <class T>
+struct record_in : std::type_identity<T> {};
+template <class T>
+struct record_in<std::optional<T>> : record_in<T> {};
+template <class T>
+struct record_in<std::vector<T>> : record_in<T> {};
+
+template <class Object>
+void add_offsets(std::vector<std::size_t>&) {}
+template <class Object, class T, class Facts, class... More>
+void add_offsets(std::vector<std::size_t>& offsets, T Facts::*member, More... more) {
+  static_assert(std::derived_from<Object, Facts>, "each member of inside(…) belongs to the record of the member before it");
+  const Object probe{};
+  offsets.push_back(offset_in(&probe, &(probe.*member)));
+  add_offsets<typename record_in<T>::type>(offsets, more...);
+}
+
+template <class Member>
+struct member_path {
+  Member outermost;
+  std::vector<std::size_t> offsets;
+};
+template <record Row, class Member>
+std::size_t position_of(const member_path<Member>& path) {
+  return position_of<Row>(path.outermost);
+}
+template <class Member>
+std::vector<std::size_t> offsets_inside(const Member&) {
+  return {};
+}
+template <class Member>
+std::vector<std::size_t> offsets_inside(const member_path<Member>& path) {
+  return path.offsets;
+}
+/// `offsets`: for each field of the finder.
+finder_declaration looking_inside(finder_declaration finder, const record_type& row, const std::vector<std::vector<std::size_t>>& offsets);
 }  // namespace detail
+
+/// For a finder: a field of a nested record, or of each record in a list. `inside(&order::lines, &line::product_name)`.
+template <class T, class Facts, class... Member>
+detail::member_path<T Facts::*> inside(T Facts::*outermost, Member... members) {
+  detail::member_path<T Facts::*> path{outermost, {}};
+  detail::add_offsets<typename detail::record_in<T>::type>(path.offsets, members...);
+  return path;
+}
 
 /// Adds finders and grants to a collection.
 template <record Row, class Self>
 class resource_builder {
  public:
-  /// Equality on the given members; the query parameters carry the fields' names.
+  /// Equality on the given members; the query parameters carry the fields' names. A member may be `inside(…)`.
+  /// One of them may be in a list: a row is then found, once, if any item is equal.
   template <class... Member>
   Self& finder(std::string finder_name, Member... members) {
-    return add({std::move(finder_name), {detail::position_of<Row>(members)...}, false, false});
+    return add(equal_on(std::move(finder_name), false, members...));
   }
   /// As `finder`, answered as a plain JSON array of rows with their ids.
   template <class... Member>
   Self& plain_finder(std::string finder_name, Member... members) {
-    return add({std::move(finder_name), {detail::position_of<Row>(members)...}, false, true});
+    return add(equal_on(std::move(finder_name), true, members...));
   }
   /// Rows whose member is at most the parameter.
   template <class Member>
@@ -58,6 +105,7 @@ class resource_builder {
     return add(std::move(f));
   }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
+  /// Money is added up too, with one sum for each currency. Optional fields are left out.
   template <class... Member>
   Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
     return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
@@ -71,6 +119,11 @@ class resource_builder {
   }
 
  private:
+  template <class... Member>
+  static finder_declaration equal_on(std::string name, bool plain_array, const Member&... members) {
+    return detail::looking_inside({std::move(name), {detail::position_of<Row>(members)...}, false, plain_array}, type_of<Row>(),
+                                  {detail::offsets_inside(members)...});
+  }
   Self& builder() { return static_cast<Self&>(*this); }
   Self& add(finder_declaration f) {
     builder().resource().finders.push_back(std::move(f));

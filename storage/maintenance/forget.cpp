@@ -6,6 +6,7 @@
 #include <map>
 #include <random>
 
+#include "core/nested.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -18,8 +19,9 @@ std::map<std::string_view, const field_spec*> personal_texts_of(const system_dec
   std::map<std::string_view, const field_spec*> names;
   for (const auto& c : system.contexts)
     for (const auto& e : c.events)
-      for (const auto& f : e.type->fields)
+      for_each_field(e.type->fields, [&](const field_spec& f) {
         if (f.personal && !f.hidden && f.kind == field_kind::text) names.emplace(f.name, &f);
+      });
   return names;
 }
 
@@ -103,11 +105,12 @@ const eraser::person* eraser::named_in(const field_spec& f, const scalar& s) con
 bool eraser::look(const value& v) {
   bool names_one = false;
   if (!v) return false;
-  for (const auto& f : v.type().fields)
-    if (const auto* const p = named_in(f, f.get(v.data()))) {
-      for (auto& same : persons_) same.found = same.found || same.text == p->text;  // one may be named in several spellings
-      names_one = true;
-    }
+  for_each_value(v, [&](const field_place& at, const scalar& s) {
+    const auto* const p = named_in(at.field, s);
+    if (p == nullptr) return;
+    for (auto& same : persons_) same.found = same.found || same.text == p->text;  // one may be named in several spellings
+    names_one = true;
+  });
   return names_one;
 }
 
@@ -130,23 +133,14 @@ void eraser::require_found() const {
 
 bool eraser::erase(value& v, bool is_theirs) const {
   if (!v) return false;
-  std::shared_ptr<void> changed;
-  const auto set = [&](const field_spec& f, const scalar& to) {
-    if (!changed) changed = v.type().copy(v.data());
-    f.set(changed.get(), to);
-  };
-  for (const auto& f : v.type().fields) {
-    const auto now = f.get(v.data());
-    if (const auto* const p = named_in(f, now))
-      set(f, std::string_view(p->instead));
-    else if (is_theirs && f.personal && f.nullable)
-      set(f, std::monostate());
-    else if (is_theirs && f.personal && f.kind == field_kind::text && now != scalar(std::string_view()))
-      set(f, in_place);
-  }
-  if (!changed) return false;
-  v = value(v.type(), std::move(changed));
-  return true;
+  return replace_values(v, [&](const field_place& at, const scalar& now) -> std::optional<replacement> {
+    const auto& f = at.field;
+    if (const auto* const p = named_in(f, now)) return replacement{p->instead};
+    if (!is_theirs || !f.personal) return std::nullopt;
+    if (f.nullable) return replacement{};
+    if (f.kind == field_kind::text && now != scalar(std::string_view())) return replacement{std::string(in_place)};
+    return std::nullopt;
+  });
 }
 
 bool eraser::erase(journal_record& r) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/json.hpp"
+#include "core/nested.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
@@ -172,25 +173,25 @@ class respelling {
 
   void look(const value& v, const address& of) {
     if (!v) return;
-    for (const auto& f : v.type().fields) {
-      const auto canonical = system_.formats.respelled(f, f.get(v.data()));
-      if (!canonical) continue;
-      const auto old = std::get<std::string_view>(f.get(v.data()));
+    for_each_value(v, [&](const field_place& place, const scalar& s) {
+      const auto canonical = system_.formats.respelled(place.field, s);
+      if (!canonical) return;
+      const auto old = std::get<std::string_view>(s);
       canonical_.emplace(old, *canonical);
       if (const auto at = of.key.find(old); at != std::string::npos)
         new_keys_.emplace(key{of.context, of.key}, std::string(of.key).replace(at, old.size(), *canonical));
-    }
+    });
   }
 
   // A notification has the number in a personal text of any format.
   void respell(value& v) const {
     if (!v) return;
-    for (const auto& f : v.type().fields) {
-      const auto s = f.get(v.data());
+    replace_values(v, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
       const auto* const text = std::get_if<std::string_view>(&s);
-      if (text == nullptr || (f.format == text_format::any && !f.personal)) continue;
-      if (const auto found = canonical_.find(*text); found != canonical_.end()) v = v.with(f, found->second);
-    }
+      if (text == nullptr || (at.field.format == text_format::any && !at.field.personal)) return std::nullopt;
+      const auto found = canonical_.find(*text);
+      return found == canonical_.end() ? std::nullopt : std::optional(replacement{found->second});
+    });
   }
 
   void respell(address& a) const {

@@ -14,7 +14,7 @@ namespace crema::storage {
 namespace {
 
 // By field_kind. FROZEN.
-constexpr std::string_view kind_letters = "idbtmyl";
+constexpr std::string_view kind_letters = "idbtmylra";
 
 // One line a field: "orderId i", "rewardId i?". Append only: the stored text is a prefix of the present one.
 std::string describe(const record_type& type) {
@@ -48,7 +48,7 @@ std::string describe(const resource_declaration& r) {
   std::string text;
   for (const auto& f : r.finders) {
     text += f.name;
-    for (const auto at : f.fields) text.append(" ").append(r.row->fields[at].name);
+    for (std::size_t i = 0; i < f.fields.size(); ++i) text.append(" ").append(f.path(*r.row, i));
     for (const auto literal : f.among) text.append(" ").append(r.row->fields[f.fields.front()].literals[static_cast<std::size_t>(literal)]);
     text += f.up_to ? " up to\n" : "\n";
   }

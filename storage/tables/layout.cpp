@@ -226,9 +226,23 @@ void put_index_key(wire::writer& out, collection_ref c, const resource_declarati
   put_big_endian(out, id);
 }
 
+std::vector<std::string> inner_index_keys(collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
+                                          const value& row) {
+  std::vector<std::string> keys;
+  if (!row) return keys;
+  for (const auto& arguments : resource.finders[finder].arguments_of(row))
+    keys.push_back(index_prefix(c, finder, arguments, false) + number_key(id));
+  std::ranges::sort(keys);
+  return keys;
+}
+
 std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row) {
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < resource.finders.size(); ++i) {
+    if (resource.finders[i].looks_inside(*resource.row)) {
+      std::ranges::move(inner_index_keys(c, resource, i, id, row), std::back_inserter(keys));
+      continue;
+    }
     if (!has_index_key(resource, i, row)) continue;
     wire::writer key;
     put_index_key(key, c, resource, i, id, row);
@@ -353,6 +367,15 @@ void derive_index(commit_item& item, collection_ref where, const resource_declar
                   const value& after) {
   for (std::size_t finder = 0; finder < resource.finders.size(); ++finder) {
     if (resource.finders[finder].sum_of || is_found_alike(resource, finder, before, after)) continue;
+    if (resource.finders[finder].looks_inside(*resource.row)) {
+      const auto old_keys = inner_index_keys(where, resource, finder, id, before),
+                 new_keys = inner_index_keys(where, resource, finder, id, after);
+      for (const auto& key : old_keys)
+        if (!std::ranges::binary_search(new_keys, key)) append_change(item.changes, {table::index, key, std::nullopt});
+      for (const auto& key : new_keys)
+        if (!std::ranges::binary_search(old_keys, key)) append_change(item.changes, {table::index, key, std::string_view()});
+      continue;
+    }
     for (const bool erases : {true, false}) {
       const auto& row = erases ? before : after;
       if (!has_index_key(resource, finder, row)) continue;

@@ -67,10 +67,14 @@ std::string_view index_group(std::string_view key) noexcept;
 std::string_view index_groups_begin() noexcept;
 /// What comes after the part of the fields before, where this value is not null: null sorts before it and has no "at most".
 std::string present_mark(const scalar& s);
-/// Whether this finder can find the row, which may be empty. Only then does it have a key.
+/// Whether this finder can find the row, which may be empty. Only then does it have a key. Not for a finder that looks inside.
 bool has_index_key(const resource_declaration& resource, std::size_t finder, const value& row);
 void put_index_key(wire::writer& out, collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
                    const value& row);
+/// The row's keys for a finder that looks inside a record or a list, sorted: one for each distinct item. `row` may be empty.
+std::vector<std::string> inner_index_keys(collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
+                                          const value& row);
+/// Of all finders.
 std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row);
 /// The key of a number that is its row's own: such keys come one behind the other, as numbers are allocated.
 bool index_key_in_sequence(std::string_view key);

@@ -196,7 +196,8 @@ class projection::overlay final {
   }
 
   last_rows::iterator remembered(const view_declaration& view, std::size_t finder, const value& row) {
-    if (!has_index_key(view.resource, finder, row)) return last_rows_.end();
+    if (view.resource.finders[finder].looks_inside(*view.resource.row) || !has_index_key(view.resource, finder, row))
+      return last_rows_.end();
     key_.clear();
     put_index_key(key_, {true, view.index}, view.resource, finder, 0, row);
     return last_rows_.find(key_.view().substr(0, key_.size() - sizeof(std::uint64_t)));
@@ -248,8 +249,9 @@ class projection::overlay final {
     update_index(owner);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
     const auto found = key.empty() ? last_row{} : last_row{tail_number(key), find(view, tail_number(key)).row};
-    // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments.
-    if (arguments.size() == at->fields.size() && store_.may_have(table::index, prefix)) {
+    // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments,
+    // and only rows that have one key.
+    if (arguments.size() == at->fields.size() && !at->looks_inside(*view.resource.row) && store_.may_have(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
       last_rows_.emplace(std::move(prefix), found);
     }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/codec.hpp"
+#include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
 
@@ -132,8 +133,6 @@ std::string spellings_prefix(std::string_view country, std::string_view canonica
 
 constexpr std::uint32_t spellings_chunk = 5000;  // rows of one snapshot, notes of one transaction
 
-bool is_phone_number(const field_spec& f) { return f.format == text_format::phone_number; }
-
 // Views have only what aggregates had.
 void gather_spellings(const store& s, const context_declaration& c, const text_formats& formats, std::set<std::string>& keys) {
   for (page_request next{.limit = spellings_chunk, .sort = {{{}, false}}};;) {
@@ -141,9 +140,10 @@ void gather_spellings(const store& s, const context_declaration& c, const text_f
     if (found->rows.empty()) return;
     next.after = found->rows.back().id;
     for (const auto& r : found->rows)
-      for (const auto& f : c.state->fields)
-        if (const auto canonical = formats.respelled(f, f.get(r.row.data())))
-          keys.insert(spellings_prefix(formats.country, *canonical).append(std::get<std::string_view>(f.get(r.row.data()))));
+      for_each_value(r.row, [&](const field_place& at, const scalar& text) {
+        if (const auto canonical = formats.respelled(at.field, text))
+          keys.insert(spellings_prefix(formats.country, *canonical).append(std::get<std::string_view>(text)));
+      });
   }
 }
 
@@ -312,8 +312,7 @@ std::size_t note_spellings(store& s, const system_declaration& system) {
   if (!system.formats.parse || country_of(*s.read()) == system.formats.country) return 0;
   std::set<std::string> keys;
   for (const auto& c : system.contexts)
-    if (c.state != nullptr && std::any_of(c.state->fields.begin(), c.state->fields.end(), is_phone_number))
-      gather_spellings(s, c, system.formats, keys);
+    if (c.state != nullptr && has_format(*c.state, text_format::phone_number)) gather_spellings(s, c, system.formats, keys);
   auto next = keys.begin();
   do {
     const auto tx = s.write();
@@ -328,24 +327,26 @@ result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats
                                   const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
                                   std::uint64_t sort_rows_max) {
   const auto find = [&](const page_request& wanted) { return find_rows(s, resource, from, finder, arguments, wanted, sort_rows_max); };
-  const auto& fields = resource.row->fields;
-  const auto at = std::find_if(finder.fields.begin(), finder.fields.end(), [&](std::size_t f) { return is_phone_number(fields[f]); });
-  if (at == finder.fields.end() || finder.up_to || formats.country.empty()) return find(request);
+  std::size_t at = 0;
+  while (at < finder.fields.size() && finder.parameter(*resource.row, at).format != text_format::phone_number) ++at;
+  if (at == finder.fields.size() || finder.up_to || formats.country.empty()) return find(request);
 
-  auto& number = arguments[static_cast<std::size_t>(at - finder.fields.begin())];
-  const auto spellings = spellings_of(s, formats, fields[*at], std::get<std::string_view>(number));
+  auto& number = arguments[at];
+  const auto spellings = spellings_of(s, formats, finder.parameter(*resource.row, at), std::get<std::string_view>(number));
   if (spellings.size() == 1) return find(request);
 
   auto up_to_page = request;
   up_to_page.offset = 0;
-  up_to_page.limit =
-      static_cast<std::uint32_t>(std::min<std::uint64_t>(request.offset + request.limit, std::numeric_limits<std::uint32_t>::max()));
+  // A list may have the number in two spellings. To count such a row once, it has to be read, also beyond the page.
+  const auto rows_max = std::max(request.offset + request.limit, finder.looks_inside(*resource.row) ? sort_rows_max : 0);
+  up_to_page.limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(rows_max, std::numeric_limits<std::uint32_t>::max()));
   page all;
+  std::set<std::uint64_t> seen;
   for (const auto& spelling : spellings) {
     number = spelling;
     auto part = find(up_to_page);
     if (!part) return part;
-    all.total += part->total;
+    all.total += part->total - std::erase_if(part->rows, [&](const stored_row& r) { return !seen.insert(r.id).second; });
     all.complete = all.complete && part->complete;
     std::move(part->rows.begin(), part->rows.end(), std::back_inserter(all.rows));
   }

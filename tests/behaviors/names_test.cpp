@@ -40,7 +40,7 @@ std::string table_of(const std::string& heading, const cells& head, const std::v
 
 // As the table `schemas` keeps it, on one line: docs/formats/record.md.
 cells line_of(const record_type& type) {
-  constexpr std::string_view letters = "idbtmyl";
+  constexpr std::string_view letters = "idbtmylra";
   cells fields;
   for (const auto& f : type.fields)
     fields.push_back(std::string(f.name) + " " + letters.at(static_cast<std::size_t>(f.kind)) + (f.nullable ? "?" : ""));

@@ -61,7 +61,7 @@ bool is_zero(const scalar& s) {
 bool starts_as_something(const record_type& type, const field_spec& f) {
   const auto fresh = type.make();
   const auto s = f.get(fresh.get());
-  return !std::holds_alternative<std::monostate>(s) && !is_zero(s);
+  return !f.has_parts() && !std::holds_alternative<std::monostate>(s) && !is_zero(s);
 }
 
 /// Fields that start as something and are never zero: a text that may not be empty.

@@ -186,7 +186,7 @@ def test_a_guest_sees_when_a_room_is_taken_and_not_by_whom(serve, token):
     assert Caller(node, token("guest", guestId=3)).post("/books", json=stay).status_code == 201
     other = Caller(node, token("guest", guestId=4))
     taken = other.get("/calendars/search/findByRoomId?roomId=1").json()["_embedded"]["calendars"]
-    assert [calendar["stays"] for calendar in taken] == ["21210505-21210508#1"]
+    assert [calendar["stays"] for calendar in taken] == [[{"startDate": "2121-05-05", "endDate": "2121-05-08", "booking": 1}]]
     assert other.get("/events?context=calendar").status_code == 200
     assert other.get("/books/search/findByRoomId?roomId=1").status_code == 403
 

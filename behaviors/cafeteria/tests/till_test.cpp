@@ -108,7 +108,7 @@ TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is n
     return stored_row{7, 1, value::of(daily_sale{"202102", calendar_date{20210200 + day}, name, 1, 2, amount, 0})};
   };
   const auto sums =
-      sums_of({row(1, "tea", most), row(1, "latte", 1), row(2, "latte", 20), row(1, "latte", 300), row(2, "tea", 1)}, *by_product);
+      *sums_of({row(1, "tea", most), row(1, "latte", 1), row(2, "latte", 20), row(1, "latte", 300), row(2, "tea", 1)}, *by_product);
   REQUIRE(sums.size() == 2);
   CHECK(answered(as<daily_sale>(sums[0].row)) ==
         R"("yyyymm":"202102","day":null,"productName":"latte","orders":3,"qty":6,"sumAmt":321,"cancels":0)");

@@ -55,15 +55,6 @@ export const overlapping = (stays: readonly Stay[], wanted: Stay): Stay | undefi
 export const isTaken = (stays: readonly Stay[], day: Day): boolean =>
   overlapping(stays, { startDate: day, endDate: addDays(day, 1) }) !== undefined;
 
-/** What a room's calendar says: "20210505-20210508#11 20210510-20210512#12". */
-export function readStays(text: string): readonly Stay[] {
-  const day = (digits: string) => `${digits.slice(0, 4)}-${digits.slice(4, 6)}-${digits.slice(6, 8)}`;
-  return [...text.matchAll(/(\d{8})-(\d{8})#/g)].map(([, from = "", to = ""]) => ({
-    startDate: day(from),
-    endDate: day(to),
-  }));
-}
-
 /** What was chosen so far: nothing, the day of arrival, or both. `met`: the stay in whose way the last choice was. */
 export interface Choice {
   readonly startDate?: Day;

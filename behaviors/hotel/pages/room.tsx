@@ -12,7 +12,7 @@ import { Me } from "../../../web/parts/me";
 import { explained, notify } from "../../../web/parts/notices";
 import { Empty, Shown } from "../../../web/parts/shown";
 import { Calendar } from "./calendar";
-import { type Choice, choose, fromTo, nightsOf, overlapping, readStays, type Stay, shortDay } from "./days";
+import { type Choice, choose, fromTo, nightsOf, overlapping, type Stay, shortDay } from "./days";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -36,7 +36,7 @@ function useTaken(room: number) {
   const { data, loading } = loaded.value;
   const stays = readsBooks
     ? rowsOf<Book>(data ?? {}).filter(({ status }) => status === "Booked")
-    : rowsOf<RoomCalendar>(data ?? {}).flatMap(calendar => readStays(calendar.stays));
+    : rowsOf<RoomCalendar>(data ?? {}).flatMap(calendar => calendar.stays);
   return { stays, isKnown: loading || data !== undefined, readAgain };
 }
 

@@ -9,7 +9,6 @@ import {
   isTaken,
   nightsOf,
   overlapping,
-  readStays,
   weeksOf,
 } from "../pages/days";
 
@@ -55,14 +54,6 @@ test("stays overlap by a night, not by the day on which one leaves and the other
     ["04", "05", "07", "08"].map(day => isTaken(taken, `2026-05-${day}`)),
     [false, true, true, false],
   );
-});
-
-test("a room's calendar is read", () => {
-  assert.deepEqual(readStays(""), []);
-  assert.deepEqual(readStays("20210505-20210508#11 20210510-20210512#12"), [
-    stay("2021-05-05", "2021-05-08"),
-    stay("2021-05-10", "2021-05-12"),
-  ]);
 });
 
 test("first the arrival is chosen, then the departure, then it begins anew", () => {

@@ -63,17 +63,17 @@ void nothing_false_is_shown(const board& b, bool reject_overlaps) {
     }
 }
 
-/// The calendars' texts as the standing bookings make them.
-std::map<std::string, std::string> calendars_by_the_books(const board& b) {
-  std::map<std::string, std::map<std::int32_t, std::string>> stays;
+/// Arrival, departure and booking of each stay.
+using stay_list = std::vector<std::tuple<calendar_date, calendar_date, std::int64_t>>;
+
+/// The calendars as the standing bookings make them.
+std::map<std::string, stay_list> calendars_by_the_books(const board& b) {
+  std::map<std::string, stay_list> stays;
   for (const auto& [id, s] : b.collection<book>(in_book))
     if (s->in_calendar && s->status == book_status::booked)
-      stays[calendar_key(s->room_id)][s->start_date.yyyymmdd] =
-          std::to_string(s->start_date.yyyymmdd) + "-" + std::to_string(s->end_date.yyyymmdd) + "#" + id;
-  std::map<std::string, std::string> texts;
-  for (const auto& [room, all] : stays)
-    for (const auto& [from, text] : all) texts[room] += (texts[room].empty() ? "" : " ") + text;
-  return texts;
+      stays[calendar_key(s->room_id)].emplace_back(s->start_date, s->end_date, std::stoll(id));
+  for (auto& [room, all] : stays) std::ranges::sort(all);
+  return stays;
 }
 
 /// What holds whenever every message has been delivered.
@@ -122,8 +122,12 @@ void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix,
   CHECK(b.view<sent_notification>(notifications).size() == b.told.size());
 
   auto calendars = calendars_by_the_books(b);
-  for (const auto& [room, c] : b.collection<calendar>(in_calendar)) CHECK(c->stays == calendars[room]);
-  for (const auto& [room, text] : calendars) CHECK((text.empty() || b.state<calendar>(in_calendar, room) != nullptr));
+  for (const auto& [room, c] : b.collection<calendar>(in_calendar)) {
+    stay_list kept;
+    for (const auto& s : c->stays) kept.emplace_back(s.start_date, s.end_date, s.booking);
+    CHECK(kept == calendars[room]);
+  }
+  for (const auto& [room, all] : calendars) CHECK((all.empty() || b.state<calendar>(in_calendar, room) != nullptr));
 }
 
 }  // namespace

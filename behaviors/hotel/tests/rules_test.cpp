@@ -30,6 +30,15 @@ using payments = history<payment>;
 using alarms = history<hotel::alarm>;
 using calendars = history<hotel::calendar>;
 
+// "20210505-20210508#11 …": arrival, departure and booking of each stay.
+std::string listed(const hotel::calendar& c) {
+  std::string text;
+  for (const auto& s : c.stays)
+    text += (text.empty() ? "" : " ") + std::to_string(s.start_date.yyyymmdd) + "-" + std::to_string(s.end_date.yyyymmdd) + "#" +
+            std::to_string(s.booking);
+  return text;
+}
+
 constexpr calendar_date may_4{20210504}, may_5{20210505}, may_6{20210506}, may_8{20210508}, may_9{20210509};
 
 const room_registered was_registered{{1500, 20, "Sea view", room_status::registered}};
@@ -333,14 +342,14 @@ TEST_CASE("hotel calendar: given a free room, when a stay is reserved, then it i
   CHECK(same(e, was_reserved));
   const auto after = calendars::of(e);
   CHECK(after.state.room_id == 1);
-  CHECK(after.state.stays == "20210505-20210508#11");
+  CHECK(listed(after.state) == "20210505-20210508#11");
 }
 
 TEST_CASE("hotel calendar: given a stay, when another one only touches it, then it is reserved") {
   auto past = calendars::of(was_reserved);
   past.take(only<stay_reserved>(past.when(stay_of(12, may_8, may_9))));  // arrives on the day of departure
   past.take(only<stay_reserved>(past.when(stay_of(13, may_4, may_5))));  // departs on the day of arrival
-  CHECK(past.state.stays == "20210504-20210505#13 20210505-20210508#11 20210508-20210509#12");
+  CHECK(listed(past.state) == "20210504-20210505#13 20210505-20210508#11 20210508-20210509#12");
 }
 
 TEST_CASE("hotel calendar: given a stay, when another one shares a night with it, then it is refused with the room and the days") {
@@ -386,7 +395,7 @@ TEST_CASE("hotel calendar: given a stay, when released, then its days are free a
   const auto e = only<stay_released>(past.when(release_stay{1, 11}));
   CHECK(same(e, stay_released{1, 11}));
   past.take(e);
-  CHECK(past.state.stays == "20210508-20210509#12");
+  CHECK(listed(past.state) == "20210508-20210509#12");
   CHECK(only<stay_reserved>(past.when(stay_of(13, may_5, may_8))).booking == 13);
   past.take(stay_released{1, 12});
   CHECK(past.state.stays.empty());
@@ -404,7 +413,7 @@ TEST_CASE(
   constexpr timestamp on_may_9{1620518400000};
   auto past = calendars::of(was_reserved, stay_reserved{1, 12, may_8, may_9, {20210225}}).at(on_may_9);
   past.take(only<stay_reserved>(past.when(stay_of(13, may_9, {20210510}))));
-  CHECK(past.state.stays == "20210508-20210509#12 20210509-20210510#13");
+  CHECK(listed(past.state) == "20210508-20210509#12 20210509-20210510#13");
   CHECK(same(only<stay_released>(past.when(release_stay{1, 11, may_8})), stay_released{1, 11}));
   CHECK(nothing_came_of(past.when(release_stay{1, 14, may_9})));
 }
@@ -422,21 +431,13 @@ TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is
     }
     past.take(only<stay_reserved>(r));
     ++booking;
-    REQUIRE(past.state.stays.size() <= stays_bytes_max);
     REQUIRE(booking < 10000);
   }
-  CHECK(booking > 365);
+  CHECK(past.state.stays.size() == stays_max);
   CHECK(nothing_came_of(past.when(stay_of(1, day(0), day(1)))));                            // what is in it already is no news
   CHECK(past.at({4102444800000}).when(stay_of(booking + 1, {21000102}, {21000103})).ok());  // all others are over
   for (const std::int64_t n : {1, 2}) past.take(only<stay_released>(past.when(release_stay{1, n})));
   CHECK(past.when(stay_of(booking + 1, day(0), day(1))).ok());
-}
-
-TEST_CASE("hotel calendar: the longest entry is within what a full calendar leaves free") {
-  const stay_reserved longest{std::numeric_limits<std::int64_t>::max(), std::numeric_limits<std::int64_t>::max(), {99991230}, {99991231}};
-  const auto entry = calendars::of(longest).state.stays;
-  CHECK(entry == "99991230-99991231#9223372036854775807");
-  CHECK(entry.size() + 1 <= 40);
 }
 
 TEST_CASE("hotel calendar: each room has its own") {

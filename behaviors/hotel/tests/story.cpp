@@ -83,7 +83,7 @@ void check_alarms(const final_state& end, const std::map<std::uint64_t, book>& b
                " notifications, and another number is shown");
 }
 
-std::string stay_text(std::uint64_t id, const book& s) {
+std::string stay_text(std::uint64_t id, const auto& s) {
   return std::to_string(s.start_date.yyyymmdd) + "-" + std::to_string(s.end_date.yyyymmdd) + "#" + std::to_string(id);
 }
 
@@ -96,9 +96,10 @@ void check_calendars(const final_state& end, const std::map<std::uint64_t, book>
   for (const auto& [room, of] : stays) kept += of.size();
   found.expect(standing == kept, "two stays in one room begin on one day");
   for (const auto& [id, c] : end.rows<calendar>("calendar")) {
-    std::string text;
-    for (const auto& [from, stay] : stays[c.room_id]) text += (text.empty() ? "" : " ") + stay;
-    found.expect(c.stays == text, "the calendar of room ", c.room_id, " says '", c.stays, "', the bookings '", text, "'");
+    std::string text, says;
+    for (const auto& [from, one] : stays[c.room_id]) text += one + " ";
+    for (const auto& one : c.stays) says += stay_text(static_cast<std::uint64_t>(one.booking), one) + " ";
+    found.expect(says == text, "the calendar of room ", c.room_id, " says '", says, "', the bookings '", text, "'");
   }
 }
 
