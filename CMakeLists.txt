@@ -4,16 +4,17 @@ project(crema VERSION 0.1.0 LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/tools/cmake)
+if(PROJECT_IS_TOP_LEVEL)
+  set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+endif()
 
-option(CREMA_TESTS "Build the tests" ON)
+option(CREMA_TESTS "Build the tests, unless Crema is a subproject" ON)
 option(CREMA_WEB "Build the browser pages, which takes Node.js and npm" ON)
 set(CREMA_SANITIZE "" CACHE STRING "address, thread, fuzzer-no-link … or empty")
 
-include(crema)
-include(pages)
-include(check)
+include(tools/cmake/crema.cmake)
+include(tools/cmake/crema_add_program.cmake)
+include(tools/cmake/pages.cmake)
 
 # Small folders are compiled together (docs/adr/0068).
 crema_unit(base_unit base/process base/telemetry base/text)
@@ -28,7 +29,6 @@ crema_library(base/process PRIVATE_LINKS systemd::systemd ${rust_library})
 crema_library(base/telemetry LINKS base_text PRIVATE_LINKS prometheus-cpp::core spdlog::spdlog)
 crema_library(base/tls LINKS Boost::headers OpenSSL::SSL)
 crema_library(core LINKS base_text base_telemetry nlohmann_json::nlohmann_json HOT codec.cpp)
-crema_behaviors()
 crema_library(storage LINKS core base_process Boost::headers PRIVATE_LINKS lmdb::lmdb xxhash::xxhash zstd::zstd)
 crema_library(http/identity LINKS nlohmann_json::nlohmann_json PRIVATE_LINKS storage cjose::cjose OpenSSL::Crypto)
 crema_library(cluster/links LINKS core base_telemetry base_tls PRIVATE_LINKS storage xxhash::xxhash)
@@ -43,23 +43,37 @@ crema_library(feed/kafka LINKS http PRIVATE_LINKS ${rust_library} HOT record_bat
 crema_library(feed LINKS core base_telemetry base_process HOT topics.cpp)
 crema_library(http/openapi LINKS http)
 crema_library(http LINKS base_process feed http_openapi core http_identity base_telemetry base_tls PRIVATE_LINKS Boost::url xxhash::xxhash ZLIB::ZLIB zstd::zstd)
-crema_library(app/commands LINKS behaviors app_cli feed_kafka actors cluster_host http app_outbound base_process)
-
-add_subdirectory(testkit)
-
+crema_library(app/commands LINKS app_cli feed_kafka actors cluster_host http app_outbound base_process)
+crema_library(app/serve LINKS app_commands)
+add_subdirectory(testkit EXCLUDE_FROM_ALL)
 crema_pages()
 
-add_executable(crema app/main.cpp)
-crema_compile_together(crema 1 common_headers)
+# The public targets (docs/library.md). tools/cmake/CremaConfig.cmake has the same of an installation.
+crema_public(crema core)
 # Of an inline function, the linker keeps the first copy. So what is compiled to be fast stands before the rest.
-set(crema_parts core storage actors http base_telemetry $<TARGET_NAME_IF_EXISTS:systems_unit> app_commands behaviors pages)
-target_link_libraries(crema PRIVATE crema_flags ${crema_parts})
+crema_public(serve app_serve core storage actors http)
 if(NOT CREMA_SANITIZE)
-  target_link_libraries(crema PRIVATE jemalloc::jemalloc)
+  target_link_libraries(crema_public_serve INTERFACE $<LINK_ONLY:jemalloc::jemalloc>)
 endif()
-set_target_properties(crema PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+crema_public(pages pages)
+crema_public(testing testkit)
 
-include(package)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
+
+get_property(engine_archives GLOBAL PROPERTY crema_archives)  # all libraries up to here are installed
+crema_behaviors()
+crema_library(app/new)
+include(app/new/template.cmake)
+crema_add_program(crema SOURCES app/main.cpp PAGES ${crema_shipped_pages})
+set(crema_parts crema_flags $<TARGET_NAME_IF_EXISTS:systems_unit> behaviors app_new)  # the unit by name, so that it stands early
+target_link_libraries(crema PRIVATE ${crema_parts})
+add_dependencies(crema pages)  # one command builds both sets of pages
+set_target_properties(crema PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+include(tools/cmake/package.cmake)
+include(tools/cmake/check.cmake)
 
 if(CREMA_TESTS)
   enable_testing()

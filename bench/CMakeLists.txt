@@ -13,8 +13,9 @@ crema_bench(bulk_load behaviors actors)
 
 # crema for perf, whose unwinder loses its way in what mold links: there, code lies elsewhere in the file than in memory. The flag is
 # given as a library, so that it comes after the other linker's.
-add_executable(crema_profiled EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/app/main.cpp)
-target_link_libraries(crema_profiled PRIVATE crema_flags ${crema_parts} -fuse-ld=bfd)
+crema_add_program(crema_profiled SOURCES ${PROJECT_SOURCE_DIR}/app/main.cpp)
+set_target_properties(crema_profiled PROPERTIES EXCLUDE_FROM_ALL ON)
+target_link_libraries(crema_profiled PRIVATE ${crema_parts} -fuse-ld=bfd)
 
 add_custom_target(bench DEPENDS bare_server many_customers commit_cost bulk_load crema_profiled)
 
@@ -29,7 +30,7 @@ endif()
 
 # The allocator that crema itself is linked with.
 if(NOT CREMA_SANITIZE)
-  foreach(program bulk_load crema_profiled micro)
+  foreach(program bulk_load micro)
     if(TARGET ${program})
       target_link_libraries(${program} PRIVATE jemalloc::jemalloc)
     endif()

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include <crema/text.hpp>
+#include "base/text/program_name.hpp"
 #include "config/registry.hpp"
 
 namespace crema::config {
@@ -270,7 +271,7 @@ class loader {
       if (const auto* d = all.find(name.substr(0, name.size() - file_suffix.size())); d != nullptr && d->secret) return {d, true};
     const auto near = all.nearest(name);
     throw config_error(origin + ": " + shown(name) + " is not a setting; " +
-                       (near.empty() ? "see crema config explain" : "the nearest is " + std::string(near)));
+                       (near.empty() ? with_program_name("see crema config explain") : "the nearest is " + std::string(near)));
   }
 
   void take_secret(const declaration& d, const std::string& path, const std::string& origin) {
@@ -320,7 +321,7 @@ class loader {
     std::erase(written, '_');
     if (!meant && (near.empty() || written != squeezed)) return;
     throw config_error(shown(name) + " is not a setting; " +
-                       (near.empty() ? "see crema config explain" : "the nearest is " + environment_name(near)));
+                       (near.empty() ? with_program_name("see crema config explain") : "the nearest is " + environment_name(near)));
   }
 
   values result_;

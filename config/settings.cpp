@@ -7,6 +7,7 @@
 #include <map>
 
 #include <crema/text.hpp>
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "config/text_formats.hpp"
 
@@ -47,8 +48,9 @@ void bind_data(const binder& bind, node_settings& s) {
        "Size of one file of the log. Files are made before they are needed, and used again. The replicas on a node share it, down to 4 MiB "
        "each.");
   bind(s.store.log.log.kept_bytes, "data.logKeptBytes", integer(0, 16 * tib, "bytes"),
-       "How much of the log is kept after the data file has it, for 'crema backup --incremental': as much as is written between two "
-       "backups. If the disk is short of space, it goes first. 0: nothing.");
+       with_program_name(
+           "How much of the log is kept after the data file has it, for 'crema backup --incremental': as much as is written between two "
+           "backups. If the disk is short of space, it goes first. 0: nothing."));
   bind(s.store.filter_bytes, "data.filterBytes", integer(0, 4 * gib, "bytes"),
        "Memory, for each system, of a filter that knows which keys are not in the index, so that new ones need no search. The default is "
        "enough for some 10,000,000 texts. 0: no filter.");
@@ -202,7 +204,8 @@ void bind_log(const binder& bind, telemetry::log_settings& s) {
 
 void bind_faults(const binder& bind, node_settings& s) {
   bind(s.runtime.faults_enabled, "faults.enabled", boolean(),
-       "Whether faults can be injected (/actuator/faults, crema fault, /makeZombie). For drills only; needs http.managementToken.");
+       with_program_name(
+           "Whether faults can be injected (/actuator/faults, crema fault, /makeZombie). For drills only; needs http.managementToken."));
   bind.also(s.http.faults_enabled, "faults.enabled");
 }
 
@@ -283,7 +286,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.sign_in.client_secret, "security.clientSecret", secret(), "The secret that goes with it. Empty: the issuer asks for none.");
   bind(s.sign_in.scopes, "security.scopes", text(), "What it is asked for, with spaces between: openid profile.");
   bind(s.machines_file, "security.machinesFile", text(),
-       "Who may come with an API key or a client certificate: a list that crema key writes. SIGHUP reads it again.");
+       with_program_name("Who may come with an API key or a client certificate: a list that crema key writes. SIGHUP reads it again."));
   bind(s.permissions_file, "security.permissionsFile", text(),
        "What roles may do, in place of what the system declares: the collections of /actuator/permissions, as JSON.");
   bind(s.role_limits, "security.rateLimits", list("roles with a number above 0 (customer=5)", is_rate_of_role),
@@ -349,8 +352,9 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        "This node's name among those that serve the same system together: n1. Empty: it stands alone.");
   bind(s.name, "cluster.name", text("letters, digits and dashes", is_plain_name), "The cluster's name. A node of another one is refused.");
   bind(s.shards, "cluster.shards", integer(1, 64),
-       "In how many shards the data are, each with a leader of its own, so that several nodes carry out changes. The same for all nodes, "
-       "from the beginning; crema restore --shards changes it.");
+       with_program_name("In how many shards the data are, each with a leader of its own, so that several nodes carry out changes. The "
+                         "same for all nodes, "
+                         "from the beginning; crema restore --shards changes it."));
   bind(s.replicas, "cluster.replicas", integer(0, 64),
        "So many nodes have a copy of each shard: 3 survive the loss of any one node, 5 of any two. Further nodes then carry more orders. "
        "0: each node has all the data. The same for all nodes.");

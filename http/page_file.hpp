@@ -1,7 +1,6 @@
-// One file of the browser pages as it is in the binary: tools/embed-pages.sh writes the table of them.
+// One file of the browser pages as it is in the binary.
 #pragma once
 
-#include <span>
 #include <string_view>
 
 namespace crema::http {
@@ -12,8 +11,5 @@ struct page_file {
   std::string_view plain;
   std::string_view gzip;
 };
-
-/// None where the pages are left out of the build (CREMA_WEB=OFF).
-std::span<const page_file> embedded_pages() noexcept;
 
 }  // namespace crema::http

@@ -4,8 +4,8 @@ crema_library(testkit LINKS testkit_rules actors http storage cluster cluster_do
 
 # The disk that can fail is compiled apart, for tests of storage. As objects, its file calls come before the C library's.
 file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)
-add_library(faulty_disk OBJECT ${disk_sources})
-target_link_libraries(faulty_disk PRIVATE crema_flags)
-get_target_property(sources testkit SOURCES)
+add_library(${crema_prefix}faulty_disk OBJECT ${disk_sources})
+target_link_libraries(${crema_prefix}faulty_disk PRIVATE crema_flags)
+get_target_property(sources ${crema_prefix}testkit SOURCES)
 list(REMOVE_ITEM sources ${disk_sources})
-set_target_properties(testkit PROPERTIES SOURCES "${sources};$<TARGET_OBJECTS:faulty_disk>")
+set_target_properties(${crema_prefix}testkit PROPERTIES SOURCES "${sources};$<TARGET_OBJECTS:${crema_prefix}faulty_disk>")

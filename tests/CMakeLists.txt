@@ -16,7 +16,7 @@ target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
 # What ./test.sh builds; with --all, it builds everything.
-add_custom_target(everyday_tests DEPENDS crema)
+add_custom_target(everyday_tests DEPENDS installable)
 
 crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
 
@@ -159,31 +159,11 @@ foreach(system none ${systems})
 endforeach()
 crema_pytest(tools:schemathesis 900 -k "test_schemathesis_finds and not cafeteria")
 
-# crema_page(page DEPENDS FILES…): the code of a page, from its own text, in `extracted` below the present build directory. Its reader's
-# files that are like a regular expression: crema_page_files(result regex). All follow the page when it changes.
-macro(crema_page page)
-  set(extracted ${CMAKE_CURRENT_BINARY_DIR}/extracted)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${page})  # the names of its files
-  file(STRINGS ${CMAKE_SOURCE_DIR}/${page} page_files REGEX "^```[a-z]+ file=")
-  list(TRANSFORM page_files REPLACE "^.* file=" "")
-  list(REMOVE_DUPLICATES page_files)
-  crema_page_files(page_outputs ".")
-  add_custom_command(
-    OUTPUT ${page_outputs}
-    COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/support/extract.py ${CMAKE_SOURCE_DIR}/${page} ${CMAKE_SOURCE_DIR} ${extracted}
-    DEPENDS ${CMAKE_SOURCE_DIR}/${page} ${CMAKE_SOURCE_DIR}/tests/support/extract.py ${ARGN}
-    COMMENT "${page}" VERBATIM)
-endmacro()
+crema_pytest(readme 300)
+crema_pytest(library:everyday 60 -m "not builds and not long")
+crema_pytest(library 600 -m builds)
+crema_pytest(library:subproject 1200 -m long)
 
-function(crema_page_files result regex)
-  set(found ${page_files})
-  list(FILTER found INCLUDE REGEX "${regex}")
-  list(TRANSFORM found PREPEND ${extracted}/)
-  set(${result} ${found} PARENT_SCOPE)
-endfunction()
-
-add_subdirectory(tutorial)
-add_subdirectory(readme)
 if(CREMA_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)
 endif()

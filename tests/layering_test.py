@@ -81,7 +81,9 @@ RULES = {
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
     "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
-    # What main.cpp runs: it puts the parts together, and asks no library for anything.
+    "app/new": Rule(["app/new"], posix=False, beside=True),
+    "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
+    # What app/serve runs: it puts the parts together, and asks no library for anything.
     "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
     # Puts nodes together as app/ does, for tests. It knows no system and no test framework.
@@ -89,7 +91,8 @@ RULES = {
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
 }
-FREE = ("tests", "bench")
+FREE = ("tests", "bench", "examples")
+PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
 
 # What stands inside a layer, lowest first: folders, and files beside them. Each may include itself and what stands before it; a file that is
 # not named stands above them all.
@@ -149,7 +152,7 @@ def violations(root):
             continue
         path = source.relative_to(root).as_posix()
         folder, room = (*path.split("/"), "")[:2]
-        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path == "app/main.cpp" or re.match(r"behaviors/\w+/tests/", path):
+        if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"behaviors/\w+/tests/", path):
             continue
         layer = next((name for name in (f"{folder}/{room}", folder) if name in RULES), None)
         if layer is None:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the browser pages, of web/ and of each system, in a directory of their own, so that the sources stay as they are: DIRECTORY/web/dist.
-# CMake runs it.
+# The same without the pages of systems is in DIRECTORY/web/generic. CMake runs it.
 #   tools/build-pages.sh DIRECTORY
 #   tools/build-pages.sh DIRECTORY check test     runs these scripts of package.json instead, with all that who works on the pages needs
 set -euo pipefail
@@ -16,7 +16,7 @@ rm -rf behaviors
 find web -mindepth 1 -maxdepth 1 ! -name node_modules -exec rm -rf {} +
 shopt -s nullglob
 of_systems=("$source_dir"/behaviors/*/pages "$source_dir"/behaviors/*/tests)
-tar -C "$source_dir" --exclude=web/node_modules --exclude=web/dist -cf - web "${of_systems[@]#"$source_dir/"}" | tar -xf -
+tar -C "$source_dir" --exclude=web/node_modules --exclude=web/dist --exclude=web/generic -cf - web "${of_systems[@]#"$source_dir/"}" | tar -xf -
 cd web
 
 # Packages are fetched when the list of them has changed. It is kept where `npm ci` removes it first.

@@ -1,16 +1,26 @@
 #!/usr/bin/env bash
-# Builds the Debian package of Crema, and beside it a list of what it is made of (CycloneDX). Prints the package's path.
-# The same sources give the same bytes.
+# Builds what a release has, in build/release: the Debian packages crema and crema-dev, a list of what they are made of (CycloneDX), and
+# the source archive. Prints the path of the package crema. The same sources give the same bytes.
 #   tools/package.sh
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 build="$source_dir/build/release"
 "$source_dir/tools/install-deps.sh" package
-"$source_dir/tools/build.sh" release crema manuals >&2
+"$source_dir/tools/build.sh" release installable manuals >&2
 SOURCE_DATE_EPOCH=$(git -C "$source_dir" log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
-(cd "$build" && cpack >package.log 2>&1) || { cat "$build/package.log" >&2; exit 1; }
-package=$(sed -n 's/^CPack: - package: \(.*\) generated.$/\1/p' "$build/package.log")
-"$source_dir/tools/sbom.py" "$build" "$("$build/crema" version | cut -d ' ' -f 2)" >"${package%.deb}.cdx.json"
+version=$("$build/crema" version | cut -d ' ' -f 2)
+cd "$build"
+
+# A program that is built with crema-dev loads the same shared libraries as crema.
+mkdir -p debian
+touch debian/control
+libraries=$(dpkg-shlibdeps -O crema 2>package.log) || { cat package.log >&2; exit 1; }
+tools="g++ (>= 4:$(g++ -dumpversion)), cmake (>= 3.25), ninja-build"
+cpack -D "CPACK_DEBIAN_DEV_PACKAGE_DEPENDS=$tools, ca-certificates, tzdata, ${libraries#*=}" >package.log 2>&1 || { cat package.log >&2; exit 1; }
+
+package=$build/crema_${version}_$(dpkg --print-architecture).deb
+"$source_dir/tools/sbom.py" "$build" "$version" >"${package%.deb}.cdx.json"
+"$source_dir/tools/pack-source.sh" "$build" "$build/crema-$version-source.tar.gz"
 echo "$package"

@@ -1,5 +1,6 @@
 // Builds the pages into dist/ (or --out DIR): index.html, and scripts and styles with a hash of their content in their names.
 //   npm run build             npm run dev [-- http://127.0.0.1:8080]: builds again at each change, in front of a running node
+//   --generic                 without the pages of systems, for other programs than crema; npm run build puts these into generic/
 //   npm test                  builds and runs tests/
 import { existsSync, readdirSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -33,7 +34,8 @@ const systems = {
     );
     build.onResolve({ filter: /^pages of systems$/ }, ({ path }) => ({ path, namespace: "systems" }));
     build.onLoad({ filter: /.*/, namespace: "systems" }, () => {
-      const found = ofSystems("pages", /\/pages\.ts$/).map(file => ({ file, name: file.split(path.sep)[0] }));
+      const files = process.argv.includes("--generic") ? [] : ofSystems("pages", /\/pages\.ts$/);
+      const found = files.map(file => ({ file, name: file.split(path.sep)[0] }));
       const imports = found.map(({ file, name }) => `import { pages as ${name} } from "./${file}";`);
       const names = found.map(({ name }) => name).join(", ");
       return { contents: `${imports.join("\n")}\nexport default { ${names} };`, resolveDir: behaviors, loader: "ts" };

@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 makes a release: Debian package, list of parts, checksums, image, and who built them from what.
+# A tag such as v0.1.0 makes a release: Debian packages, source archive, list of parts, checksums, image, and who built them from what.
 name: release
 on:
   push: { tags: ["v*"] }
@@ -24,7 +24,7 @@ jobs:
           test "$(build/release/crema version)" = "crema ${GITHUB_REF_NAME#v}"
           tools/release-notes.sh "${GITHUB_REF_NAME#v}" >notes.md
           mkdir release
-          mv build/release/crema_*.deb build/release/crema_*.cdx.json release
+          mv build/release/crema*.deb build/release/crema_*.cdx.json build/release/crema-*-source.tar.gz release
           (cd release && sha256sum * >SHA256SUMS)
       - uses: actions/attest-build-provenance@v2
         with: { subject-path: release/* }

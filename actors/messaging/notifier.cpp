@@ -16,6 +16,7 @@
 
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -497,7 +498,7 @@ class notifier : public base_actor {
     ++shared_.contexts[context_.index].dead_letters;
     dead_counter_.add();
     telemetry::log(telemetry::level::error,
-                   "a notification could not be delivered and went to the dead letters; see: crema deadletters list",
+                   with_program_name("a notification could not be delivered and went to the dead letters; see: crema deadletters list"),
                    {{"context", context_.name}, {"reason", reason}, {"id", std::to_string(written->sequence)}});
   }
 

@@ -3,11 +3,13 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
+#include <list>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
+#include "base/text/program_name.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
 #include "core/json.hpp"
@@ -17,9 +19,8 @@ namespace crema::cli {
 namespace {
 
 constexpr auto examples = R"(Examples:
-  crema serve                                       the cafeteria on http://127.0.0.1:8080, data in ./data
+  crema serve                                       {system} on http://127.0.0.1:8080, data in ./data
   crema serve --set payment.bulkhead.callTimeoutMs=610
-  crema serve hotel                                 another system; --all serves every one below its prefix
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             everything that happens, as it happens
   crema supervisors                                 who runs, who failed, who was restarted
@@ -38,8 +39,10 @@ constexpr auto examples = R"(Examples:
 constexpr std::chrono::seconds backup_limit{4 * 3600}, switch_limit{120};
 
 int switch_context(const remote& node, const std::string& name, bool running) {
-  return node.change(node.request("POST", "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
-                     name + (running ? " runs." : " is stopped. Its durable messages wait; start it with: crema context start " + name));
+  return node.change(
+      node.request("POST", "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
+      name +
+          (running ? " runs." : with_program_name(" is stopped. Its durable messages wait; start it with: crema context start ") + name));
 }
 
 struct cluster_change {
@@ -69,8 +72,9 @@ int backup(const remote& node, const std::string& directory, bool incremental) {
   const auto absolute = std::filesystem::absolute(directory).lexically_normal().string();
   nlohmann::json wanted{{"directory", absolute}};
   if (incremental) wanted["incremental"] = true;
-  return node.change(node.request("POST", "/actuator/backup", dump_json(wanted), backup_limit),
-                     "The backup is in " + absolute + ". Restore it with: crema restore " + absolute + " --data NEW_DIRECTORY");
+  return node.change(
+      node.request("POST", "/actuator/backup", dump_json(wanted), backup_limit),
+      "The backup is in " + absolute + with_program_name(". Restore it with: crema restore ") + absolute + " --data NEW_DIRECTORY");
 }
 
 // What the options of all commands are parsed into.
@@ -120,8 +124,9 @@ class command_line {
     add_dead_letters();
     add_faults();
     add_config();
+    for (const auto& command : does.own_commands) add_own(command);
     add_command(app_, "version", "Print the version", [this] {
-      out_ << "crema " CREMA_VERSION "\n";
+      out_ << does_.version << '\n';
       return ok;
     });
     for (auto* const command : remote_commands_) {  // behind their own options
@@ -130,6 +135,7 @@ class command_line {
       command->add_flag("--json", args_.json, "Print JSON, for programs");
     }
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
+    fill_in_footers(app_);
   }
 
   int run(int argc, const char* const* argv) {
@@ -150,7 +156,7 @@ class command_line {
 
  private:
   int complain(const std::string& why, exit_code code = usage) {
-    err_ << "crema: " << why << '\n';
+    err_ << program_name() << ": " << why << '\n';
     return code;
   }
 
@@ -160,7 +166,8 @@ class command_line {
     for (const auto* sub : app_.get_subcommands([](const CLI::App*) { return true; })) names.push_back(sub->get_name());
     if (std::find(names.begin(), names.end(), argv[1]) != names.end()) return std::nullopt;
     const auto near = nearest(argv[1], {names.begin(), names.end()});
-    return std::string(argv[1]) + " is not a command; " + (near.empty() ? "see crema --help" : "did you mean: crema " + std::string(near));
+    return std::string(argv[1]) + " is not a command; " +
+           (near.empty() ? with_program_name("see crema --help") : with_program_name("did you mean: crema ") + std::string(near));
   }
 
   // After a command line that could not be read: CLI11 first complains of what stands behind such an option.
@@ -169,7 +176,7 @@ class command_line {
     const auto at = std::find_if(left.begin(), left.end(), [](const auto& word) { return word.starts_with('-'); });
     if (at == left.end()) return std::nullopt;
     const auto* command = &app_;
-    std::string path = "crema";
+    std::string path = program_name();
     for (auto subs = app_.get_subcommands(); !subs.empty(); subs = command->get_subcommands()) {
       command = subs.front();
       path += " " + command->get_name();
@@ -228,6 +235,22 @@ class command_line {
         ->excludes("SYSTEM");
   }
 
+  // The examples in help are written for "crema" and "{system}".
+  void fill_in_footers(CLI::App& command) {
+    constexpr std::string_view placeholder = "{system}";
+    auto text = with_program_name(command.get_footer());
+    for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + 1))
+      text.replace(at, placeholder.size(), does_.systems.front());
+    command.footer(text);
+    for (auto* const sub : command.get_subcommands([](CLI::App*) { return true; })) fill_in_footers(*sub);
+  }
+
+  void add_own(const program_command& own) {
+    auto& values = own_values_.emplace_back(own.arguments.size());
+    auto& c = add_command(app_, own.name.c_str(), own.help.c_str(), [&own, &values] { return own.run(values); });
+    for (std::size_t i = 0; i < values.size(); ++i) c.add_option(own.arguments[i].name, values[i], own.arguments[i].help)->required();
+  }
+
   void add_serve() {
     auto& c = add_command(app_, "serve", "Run a node", [this] {
       return does_.serve({args_.system, settings(), [this] { return settings(); }});
@@ -241,9 +264,9 @@ class command_line {
         ->type_name("HOST:PORT")
         ->allow_extra_args(false);
     c.footer(
-        "Examples:\n  crema serve cafeteria --config config/cafeteria.json --data ./data\n"
+        "Examples:\n  crema serve {system} --config settings.json --data ./data\n"
         "  crema serve --listen 0.0.0.0:8080 --set log.level=debug\n"
-        "  crema serve --all                                 /cafeteria/orders, /hotel/books …; data in ./data/cafeteria …\n"
+        "  crema serve --all                                 each system below /SYSTEM, with data in ./data/SYSTEM\n"
         "  CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS=610 crema serve\n"
         "  crema serve --node n2 --cluster-listen 10.0.0.2:7000 --join 10.0.0.1:7000 --join 10.0.0.3:7000\n"
         "                                                  one of several nodes: docs/cluster.md\n"
@@ -411,7 +434,7 @@ class command_line {
         ->type_name("CONTEXT/NUMBER");
     c.add_flag("--mermaid", args_.mermaid, "A sequence diagram, as Mermaid text");
     c.footer(
-        "Examples:\n  crema trace order/11\n  crema trace hotel/pay/3                           of a node that serves every system\n"
+        "Examples:\n  crema trace order/11\n  crema trace {system}/order/11    of a node that serves every system\n"
         "  crema trace order/11 --mermaid > order-11.mmd\n  crema trace order/11 --json | jq .steps[0]");
   }
 
@@ -529,7 +552,7 @@ class command_line {
     take_settings(c);
     c.add_option("--listen", args_.listen, "The address of the front door (http.listen)")->type_name("HOST:PORT");
     c.add_flag("--json", args_.json, "Print JSON, for programs");
-    c.footer("Examples:\n  crema config explain --config config/cafeteria.json\n  crema config explain | grep -A3 bulkhead.openMs");
+    c.footer("Examples:\n  crema config explain --config settings.json\n  crema config explain | grep -A3 bulkhead.openMs");
   }
 
   config::values settings() const {
@@ -569,7 +592,8 @@ class command_line {
   const actions& does_;
   std::ostream& out_;
   std::ostream& err_;
-  CLI::App app_{"Crema: durable actors, and the ordering systems built on them", "crema"};
+  CLI::App app_{"Serves and operates durable actors: " + CLI::detail::join(does_.systems, ", "), program_name()};
+  std::list<std::vector<std::string>> own_values_;  ///< of each of does_.own_commands
   arguments args_;
   std::vector<CLI::App*> remote_commands_;
   std::function<int()> chosen_;

@@ -1,5 +1,5 @@
-// The command line of `crema`. It reads arguments and settings, speaks to a running node over HTTP, and leaves what needs actors
-// or storage (serve, verify, restore) to callbacks of main.cpp.
+// The command line of every program. It reads arguments and settings, speaks to a running node over HTTP, and leaves what needs actors
+// or storage (serve, verify, restore) to callbacks of app/serve/serve.cpp.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include <crema/record.hpp>
+#include <crema/serve.hpp>
 #include "config/registry.hpp"
 
 namespace crema::cli {
@@ -73,6 +73,8 @@ struct actions {
   std::function<int(const std::filesystem::path& file, const std::string& noted)> verify_audit;  ///< `noted`: an earlier digest, or empty
   std::function<int(const config::values& settings, bool yes)> recover;                          ///< without `yes` it says what it would do
   std::string inherited_address;  ///< where a node listens, whatever http.listen says, as its parent opened the socket; empty: it did not
+  std::string version;            ///< what `version` prints
+  std::vector<program_command> own_commands;
 };
 
 /// Runs one command line (argv[0] is the program) and returns the exit code. Reads CREMA_… variables of the environment.

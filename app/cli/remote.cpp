@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "app/cli/terminal.hpp"
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 
@@ -157,7 +158,9 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
     if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The answer of " + url_ + " is too long");
     body += piece.substr(0, body_bytes_max - body.size());
   });
-  if (!a.connected && a.status == 0) throw unreachable("No crema answers at " + url_ + " (" + a.trouble + "). Start one with: crema serve");
+  if (!a.connected && a.status == 0)
+    throw unreachable(with_program_name("No crema answers at ") + url_ + " (" + a.trouble +
+                      with_program_name("). Start one with: crema serve"));
   if (!a.trouble.empty())
     throw unreachable("The connection to " + url_ + " ended before the answer did (" + a.trouble + ")" +
                       (changes && a.sent ? ". The command may have been carried out: check that before you repeat it." : ""));
@@ -229,7 +232,7 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
   if (a.status >= 300) node.fail(a);
   const auto added = json_or_discarded(a.body);
   const auto id = added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
-  const auto clear = "crema fault clear " + id + (shard ? " --shard " + std::to_string(*shard) : "");
+  const auto clear = with_program_name("crema fault clear ") + id + (shard ? " --shard " + std::to_string(*shard) : "");
   const auto done = "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
   node.out << (node.prints_json ? a.body : done) << '\n';
   return 0;

@@ -9,6 +9,7 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
+#include "base/text/program_name.hpp"
 #include "core/json.hpp"
 
 namespace crema::cli {
@@ -96,7 +97,7 @@ std::string reason_of(const json& item, const std::string& receiver) {
   auto state = text_at(item, "state");
   const auto context = receiver.substr(0, receiver.find('/'));
   if (state == "failing") return words_of_failure(item);
-  if (state == "context stopped") return context + " is stopped; start it: crema context start " + context;
+  if (state == "context stopped") return context + with_program_name(" is stopped; start it: crema context start ") + context;
   if (state == "behind another") return "behind an older one to the same receiver";
   if (state == "asker under way") return "waits for its asker, who is under way";
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
@@ -112,7 +113,7 @@ std::string advice_on_waiting(const json& item, const char* traced) {
     words = "Remove the cause, and the next try succeeds. ";
   else if (state != "context stopped")
     words = "Look again in a minute: what is still here then is stuck. ";
-  return words + "What led to the first: crema trace " + text_at(item, traced);
+  return words + with_program_name("What led to the first: crema trace ") + text_at(item, traced);
 }
 
 std::string words_of_hold(const json& item) {
@@ -181,9 +182,9 @@ std::string advice_on_books(const json& books) {
     for (const auto& b : books)
       for (const auto& d : array_at(b, "differences"))
         if (text_at(d, "status") == status) {
-          const auto trace = "What led to the first: crema trace " + text_at(d, "of");
-          return status == "broken" ? trace + ". What waits: crema outbox"
-                                    : "Something is under way, or was given up (crema deadletters list). " + trace;
+          const auto trace = with_program_name("What led to the first: crema trace ") + text_at(d, "of");
+          return status == "broken" ? trace + with_program_name(". What waits: crema outbox")
+                                    : with_program_name("Something is under way, or was given up (crema deadletters list). ") + trace;
         }
   return {};
 }
@@ -285,13 +286,13 @@ int show_supervisors(const remote& node, bool all) {
 }
 
 int show_holds(const remote& node, const std::string& context) {
-  const auto* const nothing = "No step is pending. Messages that wait: crema outbox";
-  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing}, context);
+  const auto nothing = with_program_name("No step is pending. Messages that wait: crema outbox");
+  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()}, context);
 }
 
 int show_outbox(const remote& node, const std::string& context) {
-  const auto* const nothing = "No message waits. Those that nobody could handle: crema deadletters list";
-  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing}, context);
+  const auto nothing = with_program_name("No message waits. Those that nobody could handle: crema deadletters list");
+  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing.c_str()}, context);
 }
 
 int show_books(const remote& node) {
@@ -314,7 +315,7 @@ int watch_cluster(const remote& node, std::ostream& err) {
       else
         print_cluster(shown, document);
     } catch (const unreachable& e) { shown << e.what() << '\n'; } catch (const command_failed& e) {
-      err << "crema: " << e.what() << '\n';
+      err << program_name() << ": " << e.what() << '\n';
     }
     clear_terminal();
     node.out << shown.str() << std::endl;

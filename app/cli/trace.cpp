@@ -8,6 +8,7 @@
 
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "core/json.hpp"
 
@@ -235,7 +236,8 @@ aggregate_name parse_name(const std::string& text) {
     n.context.erase(0, before + 1);
   }
   if (n.context.empty() || n.number.empty() || n.number.find_first_not_of("0123456789") != std::string::npos)
-    throw usage_error("'" + one_line(text) + "' is not an aggregate; give its context and number, say: crema trace order/11");
+    throw usage_error("'" + one_line(text) +
+                      with_program_name("' is not an aggregate; give its context and number, say: crema trace order/11"));
   return n;
 }
 

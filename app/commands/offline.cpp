@@ -8,8 +8,8 @@
 #include "actors/runtime/clock.hpp"
 #include "app/commands/clustered_system.hpp"
 #include "app/commands/recovery.hpp"
-#include "app/commands/systems.hpp"
 #include "base/process/process.hpp"
+#include "base/text/program_name.hpp"
 #include "cluster/links/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
@@ -51,10 +51,11 @@ storage::node_store_options to_restore(const config::values& v) {
 }
 
 // `named`: by --system, or empty.
-system_declaration system_to_restore(const std::string& named, const storage::snapshot& from) {
+system_declaration system_to_restore(const system_catalog& systems, const std::string& named, const storage::snapshot& from) {
   const auto written_by = from.get(storage::table::meta, "system");
-  if (!written_by) storage::refuse_format("there is no crema data to restore from; give the directory that 'crema backup' made");
-  auto system = find_system(named.empty() ? std::string(*written_by) : named);
+  if (!written_by)
+    storage::refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
+  auto system = systems.find(named.empty() ? std::string(*written_by) : named);
   storage::check_format(from, system);
   return system;
 }
@@ -108,7 +109,8 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
   if (!loss) return true;
   std::cerr << storage::to_text(*loss);
   if (!yes) {
-    std::cerr << "Nothing was changed. 'crema verify --repair --yes' cuts the log there; take a copy of the directory first.\n";
+    std::cerr << with_program_name(
+        "Nothing was changed. 'crema verify --repair --yes' cuts the log there; take a copy of the directory first.\n");
     return false;
   }
   storage::accept_loss(*state, log, *loss, directory / "log.lost");
@@ -118,7 +120,7 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
 }
 
 // What is only read may be on a medium that cannot be written. A directory that is not there is a typing mistake, not a new store.
-int verify_shard(const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
+int verify_shard(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
   const auto& directory = all.directories()[shard];
   const auto say = [&](const storage::verify_report& report) {
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
@@ -133,9 +135,9 @@ int verify_shard(const cli::verify_options& options, const storage::shard_set& a
                                    "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
                                    "node. It gets a copy of the others' data.");
     check_place(all, shard, *replica);
-    return say(storage::verify(*replica, find_system(options.system)));
+    return say(storage::verify(*replica, systems.find(options.system)));
   }
-  const auto system = find_system(options.system);
+  const auto system = systems.find(options.system);
   if (options.repair && !repair_log(directory, store_options, system, options.yes)) return cli::failed;
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
@@ -147,14 +149,14 @@ int verify_shard(const cli::verify_options& options, const storage::shard_set& a
 
 }  // namespace
 
-int verify(const cli::verify_options& options) {
+int verify(const system_catalog& systems, const cli::verify_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   if (options.repair && options.yes && storage::lacks_manifest(directory)) {
     for (std::size_t s = 0; s < storage::shards_in(directory); ++s) storage::require_readable(directory / storage::name_of_shard(s), {});
     storage::write_manifest(directory, store_options_of(options.settings));
     auto only_reading = options;
     only_reading.repair = false;  // a backup has no log
-    return verify(only_reading);
+    return verify(systems, only_reading);
   }
   int result = cli::ok;
   const storage::shard_set all(directory);
@@ -162,12 +164,12 @@ int verify(const cli::verify_options& options) {
     const auto& shard = all.directories()[s];
     if (all.has_shard_directories() && !options.json)
       std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
-    if (!lacks_replica(shard)) result = std::max(result, verify_shard(options, all, s));
+    if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, all, s));
   }
   return result;
 }
 
-int restore(const cli::restore_options& options) {
+int restore(const system_catalog& systems, const cli::restore_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
@@ -177,7 +179,7 @@ int restore(const cli::restore_options& options) {
     from.push_back(storage::open_node_store(shard, to_read(options.settings)));
     all.check(from.size() - 1, *from.back()->read());
   }
-  auto system = system_to_restore(options.system, *from.front()->read());
+  auto system = system_to_restore(systems, options.system, *from.front()->read());
   system.formats = formats_to_restore(system, options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()), then = options.shards == 0 ? before : options.shards;
   if (const auto why = then > 1 ? system.why_not_in_shards() : ""; !why.empty()) storage::refuse_format("--shards: " + why);
@@ -205,12 +207,12 @@ int restore(const cli::restore_options& options) {
   std::cout << "restored into " << directory.string() << ": " << storage::to_text(report);
   say_changes(report);
   if (then > 1)
-    std::cout << "A cluster begins with it: crema serve --node n1 --cluster-listen HOST:PORT --data " << directory.string()
-              << " --set cluster.shards=" << then << '\n';
+    std::cout << with_program_name("A cluster begins with it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
+              << directory.string() << " --set cluster.shards=" << then << '\n';
   return cli::ok;
 }
 
-int recover(const config::values& settings, bool yes) {
+int recover(const system_catalog& systems, const config::values& settings, bool yes) {
   const auto& directory = settings.get_text("data.directory");
   if (!yes) {
     std::cout << "This makes the node whose data is in " << directory
@@ -225,7 +227,7 @@ int recover(const config::values& settings, bool yes) {
   }
   auto store = store_options_of(settings);
   store.state.must_exist = true;
-  recover_shards(all_shards_in(directory), store);
+  recover_shards(systems, all_shards_in(directory), store);
   std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n"
             << "Its events have a new history, as lost offsets and numbers are given out again.\n";
   return cli::ok;

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "app/cli/cli.hpp"
+#include "app/commands/system_catalog.hpp"
 
 namespace crema::commands {
 
-int verify(const cli::verify_options& options);
-int restore(const cli::restore_options& options);
-int recover(const config::values& settings, bool yes);
+int verify(const system_catalog& systems, const cli::verify_options& options);
+int restore(const system_catalog& systems, const cli::restore_options& options);
+int recover(const system_catalog& systems, const config::values& settings, bool yes);
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 int make_token(const cli::token_options& options);
 int make_key(const cli::key_options& options);

@@ -3,7 +3,6 @@
 #include <optional>
 
 #include "app/commands/clustered_system.hpp"
-#include "app/commands/systems.hpp"
 #include "base/process/process.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
@@ -39,7 +38,7 @@ struct shard_ends {
   std::optional<storage::group_offsets> offsets;
 };
 
-shard_ends read_ends(const std::vector<std::filesystem::path>& shards, storage::node_store_options options) {
+shard_ends read_ends(const system_catalog& systems, const std::vector<std::filesystem::path>& shards, storage::node_store_options options) {
   options.state.read_only = true;
   shard_ends ends;
   store_list stores;
@@ -52,7 +51,7 @@ shard_ends read_ends(const std::vector<std::filesystem::path>& shards, storage::
     if (const auto found = now->get(storage::table::meta, "system")) name = *found;
   }
   if (name.empty()) return ends;
-  const auto system = find_system(name);
+  const auto system = systems.find(name);
   ends.contexts = system.contexts.size();
   ends.offsets.emplace(offsets_within_ends(system, stores));
   return ends;
@@ -60,8 +59,9 @@ shard_ends read_ends(const std::vector<std::filesystem::path>& shards, storage::
 
 }  // namespace
 
-void recover_shards(const std::vector<std::filesystem::path>& shards, const storage::node_store_options& options) {
-  const auto ends = shards.size() > 1 ? read_ends(shards, options) : shard_ends{};
+void recover_shards(const system_catalog& systems, const std::vector<std::filesystem::path>& shards,
+                    const storage::node_store_options& options) {
+  const auto ends = shards.size() > 1 ? read_ends(systems, shards, options) : shard_ends{};
   for (const auto& shard : shards)
     cluster::make_only_member(replica_parts_of(shard, options), [&](storage::transaction& tx) {
       storage::begin_history(tx, process::random_number());

@@ -18,11 +18,11 @@
 #include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
 #include "app/commands/clustered_system.hpp"
-#include "app/commands/systems.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "config/text_formats.hpp"
 #include "core/permissions.hpp"
 #include "storage/maintenance/maintenance.hpp"
@@ -51,7 +51,7 @@ std::shared_ptr<storage::fault_plan> disk_faults_of(const config::node_settings&
 
 // Nothing may be answered any more, and what is in memory is ahead of the disk: end here, recover at the next start.
 [[noreturn]] void end_process(const std::string& system, const std::string& why) {
-  std::cerr << "crema: the node of '" << system << "' stops: " << why << '\n';
+  std::cerr << program_name() << ": the node of '" << system << "' stops: " << why << '\n';
   telemetry::stop_logging();
   std::_Exit(cli::failed);
 }
@@ -105,7 +105,8 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
   const auto shards = s.cluster.node.empty() ? 1 : s.cluster.shards;
   // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
   if (std::filesystem::exists(directory / storage::manifest_file_name))
-    throw config::config_error(directory.string() + " is a backup of several shards; make a data directory of it with 'crema restore " +
+    throw config::config_error(directory.string() +
+                               with_program_name(" is a backup of several shards; make a data directory of it with 'crema restore ") +
                                directory.string() + " --data NEW'");
   const bool has_more = storage::shards_in(directory) > (shards > 1 ? shards : 0);
   if (has_more || (shards > 1 && std::filesystem::exists(directory / storage::data_file_name)))
@@ -147,8 +148,7 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
 }
 
 // With the permissions that its operator has given in place of its own.
-system_declaration system_of(const config::values& v, const std::string& name, const std::string& scope) {
-  auto system = find_system(name);
+system_declaration system_of(const config::values& v, system_declaration system, const std::string& scope) {
   system.formats = config::formats_of(system, v.get_text("shop.country"));
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
@@ -206,7 +206,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
 void check_before_serving(served_system& s, const process::signals& signals) {
   if (!s.store) return;
   if (const auto doubt = s.store->doubt(); !doubt.empty())
-    std::cerr << "crema: " << doubt << "; all of it is checked before '" << s.system.name << "' is served" << std::endl;
+    std::cerr << program_name() << ": " << doubt << "; all of it is checked before '" << s.system.name << "' is served" << std::endl;
   storage::check_whole(*s.store, s.system, [&](const std::string& what, std::uint64_t done) {
     if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
       throw storage::storage_error(storage::storage_errc::stopped, "stopped before all was checked; start it again");
@@ -216,21 +216,21 @@ void check_before_serving(served_system& s, const process::signals& signals) {
 
 }  // namespace
 
-served_system::served_system(const config::values& v, const std::string& name, const std::string& scope, bool must_exist,
+served_system::served_system(const config::values& v, system_declaration declared, const std::string& scope, bool must_exist,
                              const shared_parts& shared)
-    : system(system_of(v, name, scope)),
+    : system(system_of(v, std::move(declared), scope)),
       prefix(scope.empty() ? "" : "/" + scope),
       settings(config::settings_of(v, system, scope.empty() ? "" : scope + ".")),
       disk_faults(settings.cluster.node.empty() ? disk_faults_of(settings) : nullptr),
-      store(settings.cluster.node.empty() ? open_store(settings, name, scope, must_exist, disk_faults) : nullptr),
+      store(settings.cluster.node.empty() ? open_store(settings, system.name, scope, must_exist, disk_faults) : nullptr),
       metrics(shared.metrics, scope.empty() ? telemetry::labels{} : telemetry::labels{{"system", scope}}),
       traces(trace_settings_of(settings)),
       history(scope) {
   runs = deploy(*this, scope, must_exist, shared);
 }
 
-served_systems::served_systems(const std::string& system, const config::values& v, const shared_parts& shared,
-                               const process::signals& signals) {
+served_systems::served_systems(const system_catalog& catalog, const std::string& system, const config::values& v,
+                               const shared_parts& shared, const process::signals& signals) {
   if (system.empty() && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
@@ -238,13 +238,18 @@ served_systems::served_systems(const std::string& system, const config::values& 
     directory.emplace(root);
   else
     storage::require_one_system(root);
-  for (const auto& name : directory ? system_names() : std::vector{system})
-    check_before_serving(all.emplace_back(v, name, directory ? name : "", directory && directory->has(name), shared), signals);
+  for (const auto& name : directory ? catalog.names() : std::vector{system})
+    check_before_serving(all.emplace_back(v, catalog.find(name), directory ? name : "", directory && directory->has(name), shared),
+                         signals);
 }
 
 void served_systems::start() {
-  for (auto& s : all) s.runs->start();
-  if (directory) directory->note_made(system_names());
+  std::vector<std::string> names;
+  for (auto& s : all) {
+    s.runs->start();
+    names.push_back(s.system.name);
+  }
+  if (directory) directory->note_made(names);
 }
 
 }  // namespace crema::commands

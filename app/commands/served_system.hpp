@@ -13,6 +13,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
+#include "app/commands/system_catalog.hpp"
 #include "app/outbound/client.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/history.hpp"
@@ -48,7 +49,8 @@ class deployment {
 
 struct served_system {
   /// Opens the store; with `must_exist`, only one that is there. Throws storage::storage_error.
-  served_system(const config::values& v, const std::string& name, const std::string& scope, bool must_exist, const shared_parts& shared);
+  served_system(const config::values& v, system_declaration declared, const std::string& scope, bool must_exist,
+                const shared_parts& shared);
 
   const system_declaration system;
   const std::string prefix;
@@ -64,7 +66,8 @@ struct served_system {
 struct served_systems {
   /// `system`: empty for all. Takes their directories, and checks what is in doubt, which may take long and is ended by a signal.
   /// Throws storage::storage_error.
-  served_systems(const std::string& system, const config::values& v, const shared_parts& shared, const process::signals& signals);
+  served_systems(const system_catalog& catalog, const std::string& system, const config::values& v, const shared_parts& shared,
+                 const process::signals& signals);
 
   void start();
   bool ready() const {

@@ -1,6 +1,6 @@
 // The last hour of one system's figures, a point every five seconds: what operators see before they have anything else that keeps metrics.
 //
-// The metrics sampler (app/main.cpp) reads the metrics and gives them to add(), so an order never waits for it. It is lost
+// The metrics sampler (app/serve/serve.cpp) reads the metrics and gives them to add(), so an order never waits for it. It is lost
 // with the process. Any thread.
 #pragma once
 

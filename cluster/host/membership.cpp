@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
@@ -251,7 +252,8 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   if (found == nodes.end()) return no_such_node(name);
   const auto id = found->second.replica;
   if (read_drained(*state).contains(name))
-    return rejection::conflict("The node '" + name + "' is drained; 'crema cluster add " + name + "' lets it do its part again.");
+    return rejection::conflict("The node '" + name + with_program_name("' is drained; 'crema cluster add ") + name +
+                               "' lets it do its part again.");
   if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "base/text/program_name.hpp"
 #include "core/json.hpp"
 #include "http/identity/digest.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -23,7 +24,8 @@ json read_entries(const std::filesystem::path& file) {
   if (!in) throw std::invalid_argument(file.string() + " cannot be read");
   auto all = json_or_discarded(std::string(std::istreambuf_iterator<char>(in), {}));
   if (!all.is_object() || !all.contains("machines") || !all["machines"].is_array())
-    throw std::invalid_argument(file.string() + " is no list of machines: {\"machines\": […]} is expected; crema key makes one");
+    throw std::invalid_argument(file.string() +
+                                with_program_name(" is no list of machines: {\"machines\": […]} is expected; crema key makes one"));
   return std::move(all["machines"]);
 }
 
@@ -37,7 +39,8 @@ std::string mark_of(const json& entry) {
   if (!entry.is_object() || text_at(entry, "sub").empty()) throw std::invalid_argument("has no name (sub)");
   const auto key = text_at(entry, "key"), certificate = text_at(entry, "certificate");
   if (key.empty() == certificate.empty()) throw std::invalid_argument("needs either a key or a certificate");
-  if (!key.empty() && !is_digest(key)) throw std::invalid_argument("has a key that is no digest (sha256:…); crema key makes one");
+  if (!key.empty() && !is_digest(key))
+    throw std::invalid_argument(with_program_name("has a key that is no digest (sha256:…); crema key makes one"));
   if (entry.contains("exp") && !time_at(entry, "exp"))
     throw std::invalid_argument("has an end (exp) that is no number of seconds since 1970");
   return key.empty() ? "certificate:" + certificate : key;

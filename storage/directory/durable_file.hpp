@@ -65,7 +65,7 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 [[nodiscard]] bool write_back_in_pieces(int file, std::uint64_t from, std::uint64_t to) noexcept;
 
 /// For a library that writes and syncs in one call, as LMDB does. While this lives, the next sync of the file by this thread is paced,
-/// if the program's fdatasync calls before_sync(), as that of app/main.cpp does.
+/// if the program's fdatasync calls before_sync(), as that of app/serve/serve.cpp does.
 class paced_sync {
  public:
   /// `old_bytes`: up to here few pages are written, and all behind it.

@@ -18,6 +18,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -30,13 +31,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const char* advice(storage_errc code) {
+std::string advice(storage_errc code) {
   switch (code) {
     case storage_errc::full: return "make room on the disk";
-    case storage_errc::io: return "look at the disk and the kernel's log, then restart crema: it recovers from what is on disk";
+    case storage_errc::io:
+      return with_program_name("look at the disk and the kernel's log, then restart crema: it recovers from what is on disk");
     case storage_errc::locked: return "stop the other process";
     case storage_errc::corrupt: return "restore a backup, or fetch the data from a replica";
-    case storage_errc::format: return "point crema at a directory that it made, or use the version that made it";
+    case storage_errc::format: return with_program_name("point crema at a directory that it made, or use the version that made it");
     case storage_errc::stopped:
     case storage_errc::expired: return "begin again";
     case storage_errc::outdated: return "make a whole copy";
@@ -162,7 +164,7 @@ storage_errc errc_of(int rc) noexcept {
 void check(int rc, const char* doing) {
   if (rc == 0) return;
   const auto code = errc_of(rc);
-  const auto* what_to_do = rc == MDB_MAP_FULL ? "raise data.mapBytesMax" : advice(code);
+  const auto what_to_do = rc == MDB_MAP_FULL ? "raise data.mapBytesMax" : advice(code);
   throw storage_error(code, std::string("Cannot ") + doing + ": " + mdb_strerror(rc) + "; " + what_to_do + ".");
 }
 
@@ -197,7 +199,7 @@ std::uint64_t disk_bytes_free(int file) {
 
 std::string say_damaged(table t, const std::string& what, const std::string& why) {
   const bool is_truth = t == table::journal || t == table::schemas;
-  return what + " is damaged (" + why + "); run 'crema verify', then 'crema restore' from " +
+  return what + " is damaged (" + why + with_program_name("); run 'crema verify', then 'crema restore' from ") +
          (is_truth ? "a backup" : "this directory, which makes it anew from the journal");
 }
 

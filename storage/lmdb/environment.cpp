@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/process/freed.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/directory/durable_file.hpp"
 
 namespace crema::storage {
@@ -42,7 +43,7 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
   const auto file = directory / data_file_name;
   if (bytes > being_made_bytes_max)
     throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " says that it is being made, but " + file.string() +
-                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do + ".");
+                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + with_program_name(what_to_do) + ".");
   remove_file(file);
   remove_file(directory / "lock.mdb");
 }
@@ -53,7 +54,7 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
     throw storage_error(storage_errc::corrupt,
                         "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
   if (!something_was) refuse_nothing(directory);
-  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + what_to_do + ".");
+  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + with_program_name(what_to_do) + ".");
 }
 
 // Whether the data file is to be made. The directory is locked by the caller.
@@ -70,7 +71,8 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
                   "them with --all");
   const auto bytes = size_of(file);
   if (contents && contents->state == directory_state::being_restored && !options.to_restore)
-    refuse_format("the data in " + directory.string() + " was being restored, and that was not finished; run 'crema restore' again");
+    refuse_format("the data in " + directory.string() +
+                  with_program_name(" was being restored, and that was not finished; run 'crema restore' again"));
   if (contents && contents->state != directory_state::whole) {
     if (options.read_only)
       refuse_format("the data in " + directory.string() + " was not made to its end and holds nothing; give the right directory");
@@ -84,7 +86,8 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
     return true;
   }
   if (*bytes == 0)
-    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: what was in it is lost" + what_to_do + ".");
+    throw storage_error(storage_errc::corrupt,
+                        "The file " + file.string() + " is empty: what was in it is lost" + with_program_name(what_to_do) + ".");
   return false;
 }
 
@@ -222,8 +225,8 @@ void environment::open_tables(MDB_txn* reader) {
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
     if (rc != 0 && note_of(reader, "deferred"))  // until format 7 it was in the place of `applied`
       refuse_format("The data in " + directory_.string() +
-                    " has format 7 or an older one; use the crema that wrote it, or begin anew in another "
-                    "--data directory.");
+                    with_program_name(" has format 7 or an older one; use the crema that wrote it, or begin anew in another "
+                                      "--data directory."));
     if (rc != 0) refuse_torn("its table '" + name + "' is not there");
     check(mdb_stat(reader, tables_[i], &stat), "open the tables");
     entries += stat.ms_entries;
@@ -249,9 +252,10 @@ bool environment::is_cut_short(MDB_txn* reader) const {
 }
 
 void environment::refuse_torn(const std::string& why) const {
-  throw storage_error(storage_errc::corrupt, "The file " + (directory_ / data_file_name).string() + " is not whole (" + why +
-                                                 "): it was copied while a node wrote it, or cut short; restore a backup that 'crema "
-                                                 "backup' made into a new directory.");
+  throw storage_error(storage_errc::corrupt,
+                      "The file " + (directory_ / data_file_name).string() + " is not whole (" + why +
+                          with_program_name("): it was copied while a node wrote it, or cut short; restore a backup that 'crema "
+                                            "backup' made into a new directory."));
 }
 
 std::string environment::doubt() const {
@@ -298,11 +302,13 @@ MDB_txn* environment::begin_write() {
   if (in_doubt_)
     throw storage_error(
         storage_errc::corrupt,
-        doubt() + "; 'crema serve' checks all of it before it goes on, and 'crema restore' makes a new directory of its journal.");
+        doubt() + with_program_name(
+                      "; 'crema serve' checks all of it before it goes on, and 'crema restore' makes a new directory of its journal."));
   if (broken_)
     throw storage_error(
         storage_errc::io,
-        "An earlier write to the store failed, so what is on disk is not known; restart crema: it recovers from what is there.");
+        with_program_name(
+            "An earlier write to the store failed, so what is on disk is not known; restart crema: it recovers from what is there."));
   auto* const writer = begin_txn(env_.get(), 0, "begin to write").release();
   writing_ = std::this_thread::get_id();
   return writer;

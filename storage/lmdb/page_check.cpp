@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/program_name.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/lmdb/data_file.hpp"
@@ -170,8 +171,8 @@ class checker {
     const auto second = first && is_size(first->page_bytes) ? meta_at(first->page_bytes) : std::nullopt;
     if (!second || second->page_bytes != first->page_bytes)
       throw storage_error(storage_errc::format,
-                          "The beginning of the data file is not LMDB's: it is another program's, or destroyed; "
-                          "point crema at a directory that it made, or restore a backup.");
+                          with_program_name("The beginning of the data file is not LMDB's: it is another program's, or destroyed; "
+                                            "point crema at a directory that it made, or restore a backup."));
     return first->transaction < second->transaction ? *second : *first;
   }
 
@@ -460,10 +461,10 @@ verify_report report_of(const page_report& pages) {
   report.faults_total = pages.faults_total;
   report.advice = "nothing else was looked at, as the file cannot be read to its end; ";
   if (can_begin(pages) && !pages.is_damaged(table::journal))
-    report.advice += "the journal can: 'crema restore' from this directory makes everything else anew";
+    report.advice += with_program_name("the journal can: 'crema restore' from this directory makes everything else anew");
   else if (const auto last = last_before_damage(pages); last > 0)
-    report.advice +=
-        "restore a backup, or what lies before the damage with 'crema restore' from this directory --to " + std::to_string(last);
+    report.advice += with_program_name("restore a backup, or what lies before the damage with 'crema restore' from this directory --to ") +
+                     std::to_string(last);
   else
     report.advice += "restore a backup";
   return report;

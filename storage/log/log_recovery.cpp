@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text/program_name.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
@@ -97,7 +98,7 @@ struct log_damaged : storage_error {
 
 [[noreturn]] void damaged(const fs::path& path, const log_place& at, const std::string& why) {
   throw log_damaged(at, "The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why +
-                            ". 'crema verify --repair' says what could be kept; else restore a backup.");
+                            with_program_name(". 'crema verify --repair' says what could be kept; else restore a backup."));
 }
 
 // Reads a log that is not written to, segment by segment, and tells its end from damage.
@@ -273,11 +274,11 @@ class entry_reader {
   }
 
   [[noreturn]] void refuse() const {
-    throw storage_error(storage_errc::corrupt, "The log is damaged: segment " +
-                                                   (segments_.front().path.parent_path() / segment_name(at_.segment)).string() +
-                                                   " at offset " + std::to_string(at_.offset) +
-                                                   ", where an entry should be that was durable; what is behind it cannot be read on from "
-                                                   "here, so take the state as a whole (a new 'crema backup').");
+    throw storage_error(storage_errc::corrupt,
+                        "The log is damaged: segment " + (segments_.front().path.parent_path() / segment_name(at_.segment)).string() +
+                            " at offset " + std::to_string(at_.offset) +
+                            with_program_name(", where an entry should be that was durable; what is behind it cannot be read on from "
+                                              "here, so take the state as a whole (a new 'crema backup')."));
   }
 
   const std::vector<found_segment> segments_;

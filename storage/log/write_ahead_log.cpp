@@ -18,6 +18,7 @@
 
 #include "base/process/freed.hpp"
 #include "base/process/process.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/log/log_recovery.hpp"
 #include "storage/log/segment.hpp"
@@ -330,7 +331,8 @@ class segmented_log final : public write_ahead_log {
     if (broken_)
       throw storage_error(
           storage_errc::io,
-          "An earlier write to the log failed, so what is on disk is not known; restart crema: it recovers from what is there.");
+          with_program_name(
+              "An earlier write to the log failed, so what is on disk is not known; restart crema: it recovers from what is there."));
   }
   void or_break(auto work) {
     try {

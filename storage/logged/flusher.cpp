@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/process/process.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -98,7 +99,7 @@ memory_load flusher::present_load() const {
 
 void flusher::refuse() const {
   throw storage_error(storage_errc::io, "What is in memory could not be written to the data file (" + failure_ +
-                                            "); restart crema: everything that was answered is in the log.");
+                                            with_program_name("); restart crema: everything that was answered is in the log."));
 }
 
 void flusher::take(std::uint64_t number, std::string_view changes) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
@@ -95,8 +96,9 @@ class own_order final : public commit_order {
   void commit(std::string_view changes) override {
     memory_.wait_for_memory();
     if (std::exchange(broken_, true))
-      throw storage_error(storage_errc::io,
-                          "An earlier commit failed, so what is on disk is not known; restart crema: it recovers from what is there.");
+      throw storage_error(
+          storage_errc::io,
+          with_program_name("An earlier commit failed, so what is on disk is not known; restart crema: it recovers from what is there."));
     log_.append({the_shard, the_term, index_ + 1, changes});
     log_.sync();
     if (!std::exchange(noted_, true)) memory_.note_open();
@@ -384,8 +386,8 @@ void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
       refuse_format(
-          "This data says nothing of a log, so an earlier crema wrote it; use that one, or begin anew in another --data "
-          "directory.");
+          with_program_name("This data says nothing of a log, so an earlier crema wrote it; use that one, or begin anew in another --data "
+                            "directory."));
 }
 
 // What the state does not have goes into memory.
@@ -398,8 +400,9 @@ class log_replay {
     if (entry.kind != entry_kind::changes)
       throw storage_error(
           storage_errc::unsupported,
-          "This data is a replica of a cluster's; only a node of that cluster can open it. Start it with --node and its other "
-          "settings. For a copy, run 'crema backup' while it runs. If most nodes are lost for good, run 'crema cluster recover'.");
+          with_program_name(
+              "This data is a replica of a cluster's; only a node of that cluster can open it. Start it with --node and its other "
+              "settings. For a copy, run 'crema backup' while it runs. If most nodes are lost for good, run 'crema cluster recover'."));
     last_ = entry.index;
     if (entry.index <= place_.index) return;
     try {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -47,8 +48,9 @@ shard_set::shard_set(const fs::path& directory) {
   for (std::string line; std::getline(in, line);) manifest_.push_back(line);
   directories_ = require_shards(directory, manifest_.size());
   if (lacks_manifest(directory))
-    refuse_format(directory.string() + " is not complete: its manifest is missing" + copy_again +
-                  ". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest");
+    refuse_format(
+        directory.string() + " is not complete: its manifest is missing" + copy_again +
+        with_program_name(". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest"));
   if (!manifest_.empty() && manifest_.size() < directories_.size())
     refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
   has_shard_directories_ = !directories_.empty();

@@ -7,6 +7,7 @@
 #include <limits>
 #include <stdexcept>
 #include <utility>
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 
 namespace crema::storage {
@@ -139,7 +140,7 @@ auto readable(Read read) {
     return read();
   } catch (const decode_error& e) {
     throw storage_error(storage_errc::corrupt, "A block of index entries is damaged (" + std::string(e.what()) +
-                                                   "): restore a backup, or make the index anew with crema restore.");
+                                                   with_program_name("): restore a backup, or make the index anew with crema restore."));
   }
 }
 

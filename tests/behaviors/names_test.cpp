@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "app/commands/systems.hpp"
 #include "tests/support/source_directory.hpp"
+#include "tests/support/systems.hpp"
 
 namespace crema::names_test {
 

@@ -1,5 +1,5 @@
 // What holds of every system that the binary can run: the declaration is sound, and every record comes back from its bytes.
-#include "app/commands/systems.hpp"
+#include "tests/support/systems.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "app/commands/systems.hpp"
 #include "config/registry.hpp"
 #include "tests/support/source_directory.hpp"
+#include "tests/support/systems.hpp"
 
 namespace crema::config::shipped_files_test {
 namespace {

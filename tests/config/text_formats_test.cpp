@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "app/commands/systems.hpp"
+#include "tests/support/systems.hpp"
 
 namespace crema::config::text_formats_test {
 

@@ -5,13 +5,13 @@
 #include <string>
 #include <string_view>
 
-#include "app/commands/systems.hpp"
 #include "core/codec.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "tests/fuzz/require.hpp"
+#include "tests/support/systems.hpp"
 
 using namespace crema;
 

@@ -5,11 +5,11 @@
 #include <string>
 #include <variant>
 
-#include "app/commands/systems.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
+#include "tests/support/systems.hpp"
 
 using namespace crema;
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "app/commands/systems.hpp"
 #include "config/registry.hpp"
 #include "tests/fuzz/require.hpp"
+#include "tests/support/systems.hpp"
 
 using namespace crema;
 

@@ -1,26 +1,30 @@
-# The browser pages: web/ and behaviors/<system>/pages/ are built beside the C++ code, and the target `pages` has what comes out in it.
+# The browser pages. web/ is built twice, beside the C++ code: alone (the generic pages), and with behaviors/<system>/pages/.
 
-# crema_pages(): without CREMA_WEB, or in a tree without web/, it has none, and the node says so.
+# crema_pages(): the target `pages` has the generic pages; `crema_shipped_pages` is the directory of the others. Without CREMA_WEB there
+# are none, and the node says so. A release's source archive has the generic pages built, so a subproject needs no Node.js.
 function(crema_pages)
-  set(embedded ${CMAKE_BINARY_DIR}/pages.cpp)
-  set(embed ${CMAKE_SOURCE_DIR}/tools/embed-pages.sh)
-  set(web ${CMAKE_SOURCE_DIR}/web)
-  if(CREMA_WEB AND EXISTS ${web}/package.json)
-    find_program(NPM npm REQUIRED)
-    set(build ${CMAKE_SOURCE_DIR}/tools/build-pages.sh)
-    set(built ${CMAKE_BINARY_DIR}/web)
+  set(web ${PROJECT_SOURCE_DIR}/web)
+  if(CREMA_WEB AND NOT PROJECT_IS_TOP_LEVEL AND EXISTS ${web}/generic/index.html)
+    set(generic ${web}/generic)
+  elseif(CREMA_WEB AND EXISTS ${web}/package.json)
+    find_program(NPM npm)
+    if(NOT NPM)
+      message(FATAL_ERROR "Crema's browser pages need Node.js and npm. Install them, use a release's source archive, or set CREMA_WEB=OFF.")
+    endif()
+    set(build ${PROJECT_SOURCE_DIR}/tools/build-pages.sh)
+    set(built ${PROJECT_BINARY_DIR}/web)
+    set(generic ${built}/web/generic)
     crema_web_sources(sources ${web})
     add_custom_command(
-      OUTPUT ${embedded}
+      OUTPUT ${generic}/index.html ${built}/web/dist/index.html
       COMMAND ${build} ${built}
-      COMMAND ${embed} ${embedded} ${built}/web/dist
-      DEPENDS ${sources} ${build} ${embed}
+      DEPENDS ${sources} ${build}
       COMMENT "web" VERBATIM)
-  else()
-    add_custom_command(OUTPUT ${embedded} COMMAND ${embed} ${embedded} DEPENDS ${embed} VERBATIM)
+    set(crema_shipped_pages ${built}/web/dist PARENT_SCOPE)
   endif()
-  add_library(pages STATIC ${embedded})
-  target_link_libraries(pages PRIVATE crema_flags)
+  add_library(${crema_prefix}pages STATIC)
+  _crema_embed_pages(${crema_prefix}pages "${generic}")
+  target_link_libraries(${crema_prefix}pages PRIVATE crema_flags)
 endfunction()
 
 # Without what is installed or made there by who works on the pages.
@@ -30,11 +34,11 @@ function(crema_web_sources result web)
   foreach(entry ${entries})
     if(NOT IS_DIRECTORY ${entry})
       list(APPEND sources ${entry})
-    elseif(NOT entry MATCHES "/(node_modules|dist)$")
+    elseif(NOT entry MATCHES "/(node_modules|dist|generic)$")
       file(GLOB_RECURSE files CONFIGURE_DEPENDS ${entry}/*)
       list(APPEND sources ${files})
     endif()
   endforeach()
-  file(GLOB of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/pages/*)
+  file(GLOB of_systems CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/behaviors/*/pages/*)
   set(${result} ${sources} ${of_systems} PARENT_SCOPE)
 endfunction()

@@ -228,7 +228,8 @@ function Trial({ first }: { first: First }) {
 }
 
 export default function Welcome() {
-  const first = firsts[systemName];
+  // A system of another program may have the name of one of ours.
+  const first = pagesOfSystem.length > 0 ? firsts[systemName] : undefined;
   return (
     <div class="welcome">
       {first ? <Trial first={first} /> : <Invitation />}

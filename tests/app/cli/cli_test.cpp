@@ -33,6 +33,7 @@ struct seen {
 outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
   actions does;
   does.systems = {"cafeteria", "hotel"};
+  does.version = "crema " CREMA_VERSION;
   does.settings = [](const std::string&) { return config::runtime_settings(); };
   does.serve = [&](const serve_options& o) {
     if (what != nullptr) what->serve = o;

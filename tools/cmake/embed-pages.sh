@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes the C++ file that has the built pages in it, as they are and in gzip. The assembler copies their bytes, so no compiler reads them.
 # CMake runs it.
-#   tools/embed-pages.sh OUTPUT.cpp [DIST]     without DIST: no pages
+#   embed-pages.sh OUTPUT.cpp [DIST]     without DIST: no pages
 set -euo pipefail
 
 output=$1 dist=${2:-}
@@ -17,16 +17,16 @@ embed() {
 }
 
 {
-  printf '// Made by tools/embed-pages.sh.\n#include "http/page_file.hpp"\n\n'
+  printf '// Made by embed-pages.sh.\n#include <crema/serve.hpp>\n\n'
   for i in "${!names[@]}"; do
     mkdir -p "$(dirname "$packed/${names[i]}")"
     gzip -9 -n -c "$dist/${names[i]}" >"$packed/${names[i]}"
     embed "crema_page_$i" "$dist/${names[i]}"
     embed "crema_page_gz_$i" "$packed/${names[i]}"
   done
-  printf '\nstd::span<const crema::http::page_file> crema::http::embedded_pages() noexcept {\n'
+  printf '\nstd::span<const crema::detail::embedded_file> crema::detail::embedded_files() noexcept {\n'
   if [[ ${#names[@]} -gt 0 ]]; then
-    printf '  static const page_file all[] = {\n'
+    printf '  static const embedded_file all[] = {\n'
     for i in "${!names[@]}"; do
       printf '      {"%s", {crema_page_%s, crema_page_%s_end}, {crema_page_gz_%s, crema_page_gz_%s_end}},\n' "${names[i]}" "$i" "$i" "$i" "$i"
     done

@@ -1,0 +1,42 @@
+// The systems that a program can run, by name.
+#pragma once
+
+#include <algorithm>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <crema/serve.hpp>
+
+namespace crema::commands {
+
+class system_catalog {
+ public:
+  /// Builds each declaration once. Throws std::logic_error if one is wrong, if there is none, or if two have the same name.
+  explicit system_catalog(std::vector<declare_system> systems) : systems_(std::move(systems)) {
+    if (systems_.empty()) throw std::invalid_argument("program.systems is empty; give crema::serve at least one system");
+    for (const auto declare : systems_) {
+      auto name = declare().name;
+      if (std::ranges::count(names_, name) > 0) throw std::invalid_argument("program.systems has two systems called '" + name + "'");
+      names_.push_back(std::move(name));
+    }
+  }
+
+  /// The first is the default.
+  const std::vector<std::string>& names() const noexcept { return names_; }
+
+  /// Throws std::out_of_range for a name that is not in names().
+  system_declaration find(std::string_view name) const {
+    const auto at = std::ranges::find(names_, name);
+    if (at == names_.end()) throw std::out_of_range("this program has no system called '" + std::string(name) + "'");
+    return systems_[static_cast<std::size_t>(at - names_.begin())]();
+  }
+
+ private:
+  std::vector<declare_system> systems_;
+  std::vector<std::string> names_;
+};
+
+}  // namespace crema::commands

@@ -1,0 +1,11 @@
+# Writes template_files.inc for new_repository.cpp: the path and the text of each template/PATH.in.
+file(GLOB_RECURSE template_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR}/template ${CMAKE_CURRENT_LIST_DIR}/template/*.in)
+set(entries "")
+foreach(file ${template_files})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/template/${file})
+  file(READ ${CMAKE_CURRENT_LIST_DIR}/template/${file} text)
+  string(REGEX REPLACE "\\.in$" "" path ${file})
+  string(APPEND entries "{\"${path}\", R\"template(${text})template\"},\n")
+endforeach()
+file(CONFIGURE OUTPUT template/template_files.inc CONTENT "@entries@" @ONLY)
+target_include_directories(app_new PRIVATE ${PROJECT_BINARY_DIR}/template)

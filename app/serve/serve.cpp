@@ -1,0 +1,336 @@
+// The composition root: which parts a process has, and in which order they start and end. Its thread then waits for signals.
+// Each system is put together in app/commands/served_system.cpp.
+//
+// malloc_conf and fdatasync stay in this file: the linker takes it for serve(), so each program has them, and no test has.
+#include <crema/serve.hpp>
+
+#include <dlfcn.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <condition_variable>
+#include <ctime>
+#include <fstream>
+#include <functional>
+#include <future>
+#include <iostream>
+#include <mutex>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "app/cli/cli.hpp"
+#include "app/cli/terminal.hpp"
+#include "app/commands/issuer.hpp"
+#include "app/commands/offline.hpp"
+#include "app/commands/served_system.hpp"
+#include "app/commands/system_catalog.hpp"
+#include "app/outbound/otlp_exporter.hpp"
+#include "base/process/process.hpp"
+#include "base/telemetry/log.hpp"
+#include "base/telemetry/metrics.hpp"
+#include "base/text/program_name.hpp"
+#include "config/registry.hpp"
+#include "config/settings.hpp"
+#include "core/json.hpp"
+#include "feed/event_feed.hpp"
+#include "feed/kafka/listener.hpp"
+#include "http/handlers/router.hpp"
+#include "http/server.hpp"
+#include "storage/directory/durable_file.hpp"
+
+// Read by jemalloc at start: freed memory goes back to the system after a second, also when nobody allocates; and it asks for huge
+// pages, as what waits and what is awake is spread over more memory than the processor finds its way through in small ones.
+extern "C" const char* malloc_conf;
+const char* malloc_conf = "background_thread:true,dirty_decay_ms:1000,muzzy_decay_ms:0,thp:always";
+
+// Stands before the C library's, as LMDB has no hook between the writes of a commit and its sync.
+extern "C" int fdatasync(int file) {
+  static const auto of_library = reinterpret_cast<int (*)(int)>(dlsym(RTLD_NEXT, "fdatasync"));
+  return crema::storage::paced_sync::before_sync(file) ? of_library(file) : -1;
+}
+
+namespace crema {
+
+namespace {
+
+using commands::served_systems;
+using std::chrono::steady_clock;
+using telemetry::level;
+
+std::span<const http::page_file> embedded_pages() {
+  static const auto pages = [] {
+    std::vector<http::page_file> all;
+    for (const auto& file : detail::embedded_files()) all.push_back({file.name, file.plain, file.gzip});
+    return all;
+  }();
+  return pages;
+}
+
+// "crema 0.1.0"; of another program "tickets 2.3 (Crema 0.1.0)".
+std::string name_and_version(const program& p) {
+  if (p.name == "crema") return "crema " CREMA_VERSION;
+  return p.name + (p.version.empty() ? "" : " " + p.version) + " (Crema " CREMA_VERSION ")";
+}
+
+http::server_settings door_settings_of(const config::values& v, const config::node_settings& s, const commands::issuer_keys* keys) {
+  auto settings = s.http;
+  settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
+  if (keys != nullptr) settings.tokens.keys_file = keys->file();
+  settings.pages = embedded_pages();
+  settings.explained = dump_json(config::explain_json(v));
+  return settings;
+}
+
+std::unique_ptr<outbound::otlp_exporter> exporter_of(outbound::otlp_settings settings, const commands::shared_parts& shared,
+                                                     served_systems& systems) {
+  if (settings.url.empty()) return nullptr;
+  settings.seed = process::random_number();
+  std::vector<outbound::span_source> sources;
+  for (auto& s : systems.all) sources.push_back({s.system.name, &s.traces});
+  return std::make_unique<outbound::otlp_exporter>(shared.client, settings, sources, shared.metrics);
+}
+
+// Beside connections: the store, logs, sockets to receivers and collectors, and what the libraries have open for themselves.
+void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t allowed) {
+  constexpr std::uint64_t others = 64;
+  const auto wanted = s.http.connections_max + (s.kafka.listen.empty() ? 0 : s.kafka.connections_max) + others;
+  if (allowed >= wanted) return;
+  telemetry::log(level::warn,
+                 "fewer descriptors than http.connectionsMax needs: connections beyond wait to be accepted; raise the limit (ulimit -n, "
+                 "LimitNOFILE) or lower the setting",
+                 {{"allowed", std::to_string(allowed)}, {"wanted", std::to_string(wanted)}});
+}
+
+std::string what_is_served(const config::node_settings& s, const std::string& system, std::uint16_t port) {
+  return "serves " + (system.empty() ? "every system" : system) + " at " + (s.http.certificate_file.empty() ? "http://" : "https://") +
+         s.http.listen.substr(0, s.http.listen.rfind(':')) + ":" + std::to_string(port) + " (data in " + s.data_directory + ")";
+}
+
+// Gives each system's history a point, for the last hour that operators see.
+void sample_metrics(served_systems& systems, const commands::shared_parts& shared) try {
+  double pages = 0, resident = 0;
+  std::ifstream("/proc/self/statm") >> pages >> resident;
+  const telemetry::process_figures process{resident * static_cast<double>(::sysconf(_SC_PAGESIZE)),
+                                           static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
+  const telemetry::history::moment now{shared.time.wall().ms, shared.time.steady_ms()};
+  const auto readings = shared.metrics.read();
+  for (auto& s : systems.all) s.history.add(readings, s.runs->door().next_offset(), process, now);
+} catch (const std::exception& e) {  // then nothing is known of this moment
+  telemetry::log(level::warn, "the figures of the last seconds could not be read", {{"reason", e.what()}});
+}
+
+// Takes a first point at once. The thread ends with what is returned, which the systems outlive.
+std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_parts& shared) {
+  sample_metrics(systems, shared);
+  return std::jthread([&systems, &shared](const std::stop_token& stop) {
+    std::mutex mutex;
+    std::condition_variable_any ended;
+    std::unique_lock lock(mutex);
+    auto next = steady_clock::now();
+    while (!ended.wait_until(lock, stop, next += telemetry::history::step, [&] { return stop.stop_requested(); }))
+      sample_metrics(systems, shared);
+  });
+}
+
+// Behind an inherited socket the clients of the predecessor wait in the kernel's queue: they are let in once they can be served,
+// not refused meanwhile. Bounded: what keeps a node from readiness must be seen through its health, too. False: the process shall end.
+bool await_readiness(const served_systems& systems, const process::signals& signals) {
+  constexpr std::chrono::milliseconds pause{2};
+  constexpr std::chrono::seconds limit{10};
+  for (const auto end = steady_clock::now() + limit; !systems.ready() && steady_clock::now() < end;)
+    if (signals.wait_for(pause) == process::request::end) return false;
+  return true;
+}
+
+// SIGHUP: log files are opened anew, the management token and all certificates read again. What cannot be read stays in force.
+
+void try_to_reload(const char* otherwise, const std::function<void()>& reload) {
+  try {
+    reload();
+  } catch (const std::exception& e) { telemetry::log(level::error, otherwise, {{"reason", e.what()}}); }
+}
+
+void reload(const cli::serve_options& options, http::server& server, served_systems& systems, outbound::client* client) {
+  telemetry::reopen_log_files();
+  if (client != nullptr) {
+    const auto kept = client->reload_trusts();
+    for (const auto& why : kept)
+      telemetry::log(level::error, "not reloaded: the CA certificates in force stay; mend the file and send SIGHUP again",
+                     {{"reason", why}});
+    if (kept.empty()) telemetry::log(level::info, "reloaded the CA certificates");
+  }
+  try_to_reload("not reloaded: the nodes' certificates in force stay; mend them and send SIGHUP again", [&] {
+    for (auto& s : systems.all) s.runs->reload_certificates();
+  });
+  try_to_reload("not reloaded: what was in force at the door stays; mend it and send SIGHUP again", [&] {
+    server.reload_files();
+    telemetry::log(level::info, "reloaded what the door needs: certificates, keys for tokens, and machines");
+  });
+  try_to_reload("not reloaded: the settings in force stay", [&] {
+    const auto settings = options.read_again();
+    const auto& token = settings.get_text("http.managementToken");
+    if (token.empty() && !options.settings.get_text("http.managementToken").empty())
+      throw config::config_error(with_program_name("http.managementToken is gone; to manage without a token, start crema anew"));
+    server.set_management_token(token);
+    if (!token.empty()) telemetry::log(level::info, "reloaded the management token");
+  });
+}
+
+// What somebody outside wants next. Until then the service manager hears that the node is alive, for as long as it is.
+process::request await_request(const process::signals& signals, const served_systems& systems) {
+  const auto limit = process::watchdog_limit();
+  if (!limit) return signals.wait();
+  for (;;) {
+    if (systems.live()) process::tell_alive();
+    if (const auto request = signals.wait_for(*limit / 3)) return *request;
+  }
+}
+
+// Readiness is DOWN: a load balancer has `delay` to send its clients elsewhere. Told to end again, the process does not wait for that.
+void let_probes_notice(std::chrono::milliseconds delay, const process::signals& signals, http::server& server) {
+  server.announce_end();
+  const auto end = steady_clock::now() + delay;
+  for (auto now = steady_clock::now(); now < end; now = steady_clock::now())
+    if (signals.wait_for(std::chrono::ceil<std::chrono::milliseconds>(end - now)) == process::request::end) return;
+}
+
+// Requests in flight finish, and no new ones come.
+void drain(http::server& server) {
+  std::promise<void> drained;
+  server.drain([&] { drained.set_value(); });
+  drained.get_future().wait();
+  server.stop();
+}
+
+// Until a signal; then requests in flight finish, and everything is on disk.
+void serve_until_signal(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options,
+                        const process::signals& signals) {
+  const auto descriptors = process::raise_descriptor_limit();
+  auto settings = config::settings_of(options.settings);
+  const std::filesystem::path directory = settings.data_directory;
+  const actors::system_clock time;
+  telemetry::metrics metrics;
+  const bool posts = settings.notify_by != config::notify_adapter::log || !settings.otlp.url.empty();  // else no client, nor its thread
+  const commands::shared_parts shared{time, metrics, posts ? std::make_shared<outbound::client>() : nullptr};
+
+  served_systems systems(catalog, options.system, options.settings, shared, signals);
+  settings.log.directory = directory / "logs";
+  telemetry::start_logging(settings.log);  // only now: another process's directory has its own log files
+  warn_of_few_descriptors(settings, descriptors);
+  if (settings.http.insecure)
+    telemetry::log(level::warn, "security.insecure: any client that reaches the port may do everything; something in front must check");
+  const auto& tokens = settings.http.tokens;
+  const auto keys =
+      tokens.keys_url.empty() ? nullptr : std::make_unique<commands::issuer_keys>(tokens.keys_url, directory / "issuer-keys.json");
+  const auto issuer = settings.http.sign_in.client_id.empty() ? nullptr : std::make_unique<commands::issuer_connection>(tokens.issuer);
+
+  std::vector<feed::system_source> feed_sources;
+  for (auto& s : systems.all) feed_sources.push_back({&s.runs->door(), s.runs->feeds()});
+  feed::event_feed topics(settings.feed, feed_sources, metrics, [&time] { return time.steady_ms(); });
+  std::vector<http::mounted> mounts;
+  for (auto& s : systems.all) mounts.push_back({s.prefix, &s.runs->door(), &s.traces, &s.history, &topics});
+  http::server server(door_settings_of(options.settings, settings, keys.get()), mounts, metrics,
+                      issuer ? issuer->link() : http::issuer_link());
+  const auto refreshes = keys ? keys->keep_fresh(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
+  const auto exporter = exporter_of(settings.otlp, shared, systems);  // after the server, whose routes its spans name
+  const auto for_kafka =
+      settings.kafka.listen.empty() ? nullptr : std::make_unique<kafka::listener>(settings.kafka, topics, server, metrics);
+  systems.start();
+  auto sampler = start_metrics_sampler(systems, shared);
+
+  if (const auto socket = process::inherited_socket(); !socket || await_readiness(systems, signals)) {
+    server.start(socket);  // health is answered at once; readiness is DOWN until recovery is complete
+    if (for_kafka) for_kafka->start();
+    const auto status = what_is_served(settings, options.system, server.port());
+    std::cout << version << ' ' << status << std::endl;
+    if (for_kafka) std::cout << "Kafka's clients read its events at " << topics.kafka_address() << std::endl;
+    process::tell_service_manager(process::phase::ready, status);
+    while (await_request(signals, systems) == process::request::reload) {
+      process::tell_service_manager(process::phase::reloading, status);
+      reload(options, server, systems, shared.client.get());
+      process::tell_service_manager(process::phase::ready, status);
+    }
+    process::tell_service_manager(process::phase::stopping, "requests in flight finish");
+    telemetry::log(level::info, "told to stop: not ready any more");
+    let_probes_notice(std::chrono::milliseconds(settings.http.drain_delay_ms), signals, server);
+  }
+
+  telemetry::log(level::info, "stopping: no new connections, requests in flight finish");
+  for (auto& s : systems.all) s.runs->cancel_backups();
+  if (for_kafka) for_kafka->stop();
+  topics.end_waits();
+  drain(server);
+  topics.stop();
+  sampler = {};
+  for (auto& s : systems.all) s.runs->stop();
+  if (exporter) exporter->stop();
+  telemetry::log(level::info, "stopped; everything is on disk");
+}
+
+int run_node(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options) {
+  const process::signals signals;                                     // before any thread is started
+  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit it: docs/adr/0081
+  int exit_code = cli::ok;
+  try {
+    serve_until_signal(catalog, version, options, signals);
+  } catch (const std::exception& e) {
+    std::cerr << program_name() << ": " << e.what() << '\n';
+    exit_code = cli::failed;
+  }
+  telemetry::stop_logging();
+  return exit_code;
+}
+
+config::registry settings_for(const commands::system_catalog& catalog, const std::string& system) {
+  auto all = config::runtime_settings();
+  if (!system.empty())
+    config::add_system(all, catalog.find(system));
+  else
+    for (const auto& name : catalog.names()) config::add_system(all, catalog.find(name), name + ".");
+  return all;
+}
+
+// A program's own commands create files with the permissions that its caller has chosen.
+std::vector<program_command> with_umask(std::vector<program_command> commands, mode_t mask) {
+  for (auto& command : commands)
+    command.run = [mask, run = std::move(command.run)](const std::vector<std::string>& values) {
+      umask(mask);
+      return run(values);
+    };
+  return commands;
+}
+
+cli::actions actions_of(const program& p, const commands::system_catalog& catalog, mode_t callers_umask) {
+  return {catalog.names(),
+          std::bind_front(settings_for, std::cref(catalog)),
+          std::bind_front(run_node, std::cref(catalog), name_and_version(p)),
+          std::bind_front(commands::verify, std::cref(catalog)),
+          std::bind_front(commands::restore, std::cref(catalog)),
+          commands::make_certificates,
+          commands::make_token,
+          commands::make_key,
+          commands::verify_audit,
+          std::bind_front(commands::recover, std::cref(catalog)),
+          process::inherited_address(),
+          name_and_version(p),
+          with_umask(p.commands, callers_umask)};
+}
+
+}  // namespace
+
+int serve(int argc, const char* const* argv, const program& p) {
+  const auto callers_umask = umask(S_IRWXG | S_IRWXO);  // data, logs, backups and notifications are customers' data: their owner's alone
+  process::open_standard_streams();
+  const cli::visible_output out(std::cout), err(std::cerr);
+  try {
+    if (p.name.empty()) throw std::invalid_argument("program.name is empty; give crema::serve the name of the executable");
+    set_program_name(p.name);
+    const commands::system_catalog catalog(p.systems);
+    return cli::run(argc, argv, actions_of(p, catalog, callers_umask), std::cout, std::cerr);
+  } catch (const std::exception& e) {
+    std::cerr << program_name() << ": " << e.what() << '\n';
+    return cli::failed;
+  }
+}
+
+}  // namespace crema

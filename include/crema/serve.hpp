@@ -1,0 +1,54 @@
+// Makes a program of one or more systems.
+//
+//   int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "tickets", .systems = {tickets::declaration}}); }
+//
+// The program has the commands serve, verify, backup, restore, trace and all others that `--help` lists. Build it with the CMake function
+// crema_add_program, which links the engine, the allocator and the browser pages.
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+
+namespace crema {
+
+/// A function that returns what a system_builder has built. It is called several times, and returns the same each time.
+using declare_system = system_declaration (*)();
+
+/// A command that a program has in addition to the built-in ones: `crema new DIRECTORY`.
+struct program_command {
+  struct argument {
+    std::string name;  ///< "DIRECTORY"
+    std::string help;
+  };
+  std::string name;                 ///< differs from the built-in commands
+  std::string help;                 ///< one line
+  std::vector<argument> arguments;  ///< positional, and all required
+  /// Gets one value for each argument, and returns the exit code. A std::exception is printed, and the exit code is 1.
+  std::function<int(const std::vector<std::string>& values)> run;
+};
+
+struct program {
+  std::string name{};                     ///< of the executable; help, errors and suggested commands use it
+  std::string version{};                  ///< optional; `version` prints it before the version of Crema
+  std::vector<declare_system> systems{};  ///< at least one, with different names; the first is the default
+  std::vector<program_command> commands{};
+};
+
+/// Runs one command line, and returns the exit code: 0 done, 1 failed, 2 wrong usage or settings. Errors go to standard error, also those
+/// in `p` or in a declaration. Call it once, from main(), before any thread is started: it takes over the signals of the process.
+int serve(int argc, const char* const* argv, const program& p);
+
+namespace detail {
+/// A file below /ui/. crema_add_program generates the table of them.
+struct embedded_file {
+  std::string_view name, plain, gzip;
+};
+std::span<const embedded_file> embedded_files() noexcept;
+}  // namespace detail
+
+}  // namespace crema
