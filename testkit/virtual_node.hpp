@@ -1,5 +1,5 @@
-// A whole node in virtual time: its actors and its journal run only when somebody says so, on his own thread. Knows no test framework:
-// tests step it by hand (tests/actors/stepped_node.hpp), the simulator by a seed (sim/simulation.hpp).
+// A whole node in virtual time: its actors and its journal run only when somebody says so, on the caller's thread. It knows no test
+// framework: test_node.cpp and Crema's own tests step it by hand, the simulator by a seed (sim/simulation.hpp).
 #pragma once
 
 #include <caf/scheduler/test_coordinator.hpp>
@@ -37,6 +37,7 @@ class recording_sink final : public notification_sink {
   struct letter {
     std::string id, to, text;
     trace_context trace;
+    notification whole{};
   };
   std::vector<letter> delivered;
   std::map<std::string, int> tries;  ///< by id
@@ -52,7 +53,7 @@ class recording_sink final : public notification_sink {
     }
     auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? verdict::try_again : verdict::delivered, "not now"};
     if (failures_left > 0) --failures_left;
-    if (report.is == verdict::delivered) delivered.push_back({n.id, n.to, n.text, n.trace});
+    if (report.is == verdict::delivered) delivered.push_back({n.id, n.to, n.text, n.trace, n});
     done(std::move(report));
   }
 };

@@ -46,6 +46,7 @@ struct logging {
 
 std::atomic<logging*> active{nullptr};
 std::atomic<level> threshold{level::warn};
+std::atomic<bool> stderr_muted{false};
 
 // Keeps every logging ever started: a thread that read `active` just before stop_logging may still be using it.
 std::vector<std::unique_ptr<logging>>& all_started() {
@@ -273,13 +274,15 @@ std::uint64_t log_lines_dropped() {
   return on != nullptr ? on->queue->dropped() : 0;
 }
 
+bool mute_log(bool muted) noexcept { return stderr_muted.exchange(muted); }
+
 bool log_enabled(level l) noexcept { return l >= threshold.load(std::memory_order_relaxed); }
 
 void log(level l, std::string_view message, log_fields fields) {
   if (!log_enabled(l)) return;
   if (const auto* on = active.load(std::memory_order_acquire))
     write_everywhere(*on, l, message, fields);
-  else if (l >= level::warn)
+  else if (l >= level::warn && !stderr_muted)
     std::fprintf(stderr, "%s %s\n", l == level::warn ? "warning" : "error", text_line(message, fields).c_str());
 }
 

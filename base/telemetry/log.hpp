@@ -32,6 +32,8 @@ void start_logging(const log_settings& settings);
 void reopen_log_files();
 /// Writes out what is queued.
 void stop_logging();
+/// While logging has not started: whether warnings and errors are kept from stderr. Returns what was set before. For the simulation.
+bool mute_log(bool muted) noexcept;
 /// Lines lost since the start because the queue was full.
 std::uint64_t log_lines_dropped();
 

@@ -11,6 +11,8 @@
 namespace crema::testing {
 
 struct disk_calls {
+  /// Does nothing. It is defined beside the replaced calls, so that the linker takes them from a static library.
+  static void link_file_calls() noexcept;
   /// False, at the price of a load: there is no disk.
   static bool active() noexcept;
 

@@ -121,7 +121,7 @@ std::unique_ptr<State> started(const std::filesystem::path& root) {
 
 }  // namespace
 
-faulty_disk::faulty_disk(const std::filesystem::path& root) : state_(started<state>(root)) {}
+faulty_disk::faulty_disk(const std::filesystem::path& root) : state_(started<state>(root)) { disk_calls::link_file_calls(); }
 
 faulty_disk::~faulty_disk() { state::active = nullptr; }
 

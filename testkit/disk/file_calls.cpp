@@ -17,6 +17,8 @@
 using crema::testing::disk_calls;
 namespace raw = crema::testing::raw;
 
+void disk_calls::link_file_calls() noexcept {}
+
 namespace {
 
 int open_at(int directory, const char* path, int flags, mode_t mode) {

@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "storage/log/segment.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/disk/faulty_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::testing {
 

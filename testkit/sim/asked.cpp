@@ -22,6 +22,11 @@ std::size_t asked::number_of(const std::array<std::uint8_t, 16>& trace_id) noexc
   return n;
 }
 
+std::string resource_path(std::string_view path) {
+  const auto number = path.find('/', 1);
+  return std::string(number == std::string_view::npos ? path : path.substr(0, path.find('/', number + 1)));
+}
+
 std::uint64_t number_at_end(std::string_view path) {
   path.remove_prefix(path.rfind('/') + 1);
   std::uint64_t n = 0;

@@ -20,6 +20,12 @@ struct grant {
   nlohmann::json body;
 };
 
+/// A read did not show an aggregate that the reader knew of. That is right only if the aggregate has changed accordingly.
+struct missed_row {
+  std::string location;                        ///< "/orders/11"
+  const finder_declaration* finder = nullptr;  ///< null: it was read by its number
+};
+
 struct asked {
   std::size_t number = 0;  ///< from 1; the trace id carries it
   http::method verb = http::method::get;
@@ -31,6 +37,9 @@ struct asked {
   int refused = 0;           ///< so many of these were answered with `outcome: not-done`
   unsigned last_status = 0;  ///< 0: never answered
   std::optional<grant> granted;
+  const record_type* command = nullptr;  ///< as its wish has it
+  std::string last_problem;              ///< the detail of the last answer that was no success
+  std::optional<missed_row> missed;
 
   std::string key() const { return "sim-" + std::to_string(number); }
   trace_context trace() const;
@@ -38,6 +47,8 @@ struct asked {
   static std::size_t number_of(const std::array<std::uint8_t, 16>& trace_id) noexcept;
 };
 
+/// "/orders/11" of "/orders/11/refund".
+std::string resource_path(std::string_view path);
 /// The number at a path's end, as in "/orders/11".
 std::uint64_t number_at_end(std::string_view path);
 /// "orders" of "/orders/11".

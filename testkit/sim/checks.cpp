@@ -1,5 +1,6 @@
 #include "testkit/sim/checks.hpp"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -62,7 +63,13 @@ json fields_of(const value& v) {
 }
 
 /// Where its effect must be: what it made, or what it was sent to.
-const std::string& subject_of(const asked& a) { return a.granted->location.empty() ? a.path : a.granted->location; }
+std::string subject_of(const asked& a) { return a.granted->location.empty() ? resource_path(a.path) : a.granted->location; }
+
+/// Whether the record may be what a failed chain leaves (`recording_if_refused`), and not the request's success.
+bool may_be_refusal(const final_state& end, const journal_record& r) {
+  if (r.idempotency || !r.confirmed.empty()) return false;
+  return r.events.size() != 1 || (end.refusal_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
+}
 
 }  // namespace
 
@@ -108,15 +115,39 @@ void check_acknowledged(const final_state& end, findings& found) {
   }
 }
 
+void check_reads(const final_state& end, findings& found) {
+  auto records = by_aggregate(end);
+  for (const auto& a : end.requests) {
+    const auto* context = a.missed ? context_of(end, collection_of(a.missed->location)) : nullptr;
+    if (context == nullptr) continue;
+    const auto differ = [&](const void* one, const void* other) {
+      const auto* const finder = a.missed->finder;
+      return finder != nullptr && std::ranges::any_of(finder->fields, [&](std::size_t at) {
+               return context->state->fields[at].get(one) != context->state->fields[at].get(other);
+             });
+    };
+    const auto state = context->state->make();
+    std::shared_ptr<void> first;
+    bool has_changed = false;
+    for (const auto* r : records[{context->index, number_at_end(a.missed->location)}]) {
+      if (r->events.empty()) continue;
+      storage::fold(*context, state.get(), r->events);
+      if (!first) first = context->state->copy(state.get());
+      has_changed = has_changed || (context->archived && context->archived(state.get())) || differ(first.get(), state.get());
+    }
+    found.expect(has_changed, a.path, " does not find ", a.missed->location, ", which was answered before");
+  }
+}
+
 void check_effects_once(const final_state& end, findings& found) {
   std::map<std::size_t, std::vector<const journal_record*>> keyed;
-  std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made;  // by request and context
+  std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
   for (const auto& r : end.journal) {
     const auto number = asked::number_of(r.trace.trace_id);
     if (r.idempotency) keyed[number].push_back(&r);
-    // Nodes ask each other again, and each refusal that is part of the history is there: made and undone in one step.
-    const bool is_refusal = end.of_cluster && r.events.size() > 1;
-    if (!r.compensating && !r.events.empty() && !is_refusal && r.version == r.events.size()) ++made[{number, r.subject.context}];
+    if (r.compensating || r.causation != 0 || r.held || r.events.empty() || r.version != r.events.size()) continue;
+    // Nodes ask each other again, and each refusal that is part of the history is there.
+    ++(end.of_cluster && may_be_refusal(end, r) ? maybe_made : made)[{number, r.subject.context}];
   }
   for (const auto& a : end.requests) {
     const auto uses = keyed[a.number].size();
@@ -132,7 +163,8 @@ void check_effects_once(const final_state& end, findings& found) {
     if (context == nullptr) continue;
     const auto count = made[{a.number, context->index}];
     found.expect(count <= 1, "request ", a.number, " was sent once, and made ", count);
-    found.expect(!a.granted || count == 1, "request ", a.number, " was granted, and made ", count);
+    const bool is_new = a.granted && !a.granted->location.empty() && !context->key_of;
+    found.expect(!is_new || count + maybe_made[{a.number, context->index}] > 0, "request ", a.number, " was granted, and made ", count);
   }
 }
 
@@ -141,8 +173,8 @@ void check_refusals(const final_state& end, findings& found) {
   for (const auto& a : end.requests)
     if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
   for (const auto& r : end.journal) {
-    // Not the step of a partner, which is undone; nor a refusal that is kept as history, made and undone in one step.
-    const bool answers_request = r.causation == 0 && !r.held && (r.idempotency || !r.confirmed.empty() || r.events.size() == 1);
+    // Not the step of a partner, which is undone; nor a refusal that is kept as history.
+    const bool answers_request = r.causation == 0 && !r.held && !may_be_refusal(end, r);
     const auto number = asked::number_of(r.trace.trace_id);
     found.expect(!answers_request || !refused.contains(number), "request ", number, " was refused for certain, and record ", r.sequence,
                  " carries it out");
@@ -172,7 +204,8 @@ void check_messages_once(const final_state& end, findings& found) {
     found.expect(times == 1, "message ", name_of(ref), " to ", end.system.contexts[ref.where.context].name, " was completed ", times,
                  " times");
   for (const auto& [timer, times] : fired)
-    found.expect(times == 1, "timer ", timer.second.sequence, "-", timer.second.index, " went off ", times, " times");
+    found.expect(times == 1 || (times == 0 && timer.first > end.timers_end_ms), "timer ", timer.second.sequence, "-", timer.second.index,
+                 " went off ", times, " times");
 }
 
 void check_order(const final_state& end, findings& found) {
@@ -284,8 +317,8 @@ void check_verify(const final_state& end, findings& found) {
 }
 
 void check_everything(const final_state& end, findings& found) {
-  for (const auto check : {check_acknowledged, check_effects_once, check_refusals, check_messages_once, check_order, check_folds,
-                           check_letters, check_no_dead_letters, check_books, check_verify})
+  for (const auto check : {check_acknowledged, check_reads, check_effects_once, check_refusals, check_messages_once, check_order,
+                           check_folds, check_letters, check_no_dead_letters, check_books, check_verify})
     check(end, found);
 }
 

@@ -16,6 +16,8 @@ std::vector<storage::journal_record> read_journal(const storage::store& store, c
 void check_exchanges(const std::vector<exchange_ptr>& all, findings& found);
 /// What was answered 2xx is in the journal, as it was answered.
 void check_acknowledged(const final_state& end, findings& found);
+/// A read missed an aggregate that had been answered only if that was archived, or changed in a field of the finder.
+void check_reads(const final_state& end, findings& found);
 /// A key was used for one record; a request that was not repeated made one thing at the most.
 void check_effects_once(const final_state& end, findings& found);
 /// A request that was refused for certain, each time that it was sent, was never carried out.

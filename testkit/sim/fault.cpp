@@ -45,6 +45,7 @@ constexpr std::array fault_names{
     std::pair{fault_kind::cut_link, std::string_view("cut-link")},
     std::pair{fault_kind::pause_node, std::string_view("pause-node")},
     std::pair{fault_kind::hand_over, std::string_view("hand-over")},
+    std::pair{fault_kind::skip_to_timer, std::string_view("skip-to-timer")},
 };
 
 fault_kind some_kind(testing::chance& random, place where) {

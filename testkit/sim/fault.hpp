@@ -48,7 +48,8 @@ enum class fault_kind : std::uint8_t {
   cut_node,      ///< a node from all others, for a while
   cut_link,      ///< from one node to another, but not back
   pause_node,
-  hand_over,  ///< whoever leads asks another node to
+  hand_over,      ///< whoever leads asks another node to
+  skip_to_timer,  ///< time passes until a timer is about to go off, so that it races with requests. draw_faults() never draws it
 };
 
 struct fault {

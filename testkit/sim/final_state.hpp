@@ -1,6 +1,7 @@
 // What there is when a run has come to rest: rows, views, journal, letters, and what people were told. For checks.
 #pragma once
 
+#include <limits>
 #include <map>
 #include <stdexcept>
 #include <string_view>
@@ -25,6 +26,9 @@ struct final_state {
   const std::vector<asked>& requests;
   const std::vector<testing::recording_sink::letter>& letters;
   bool of_cluster = false;
+  bool refusal_may_be_one_event = false;                                  ///< as the story says
+  std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
+  testing::virtual_node* node = nullptr;
 
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) const {

@@ -68,10 +68,11 @@ bool people::ask(const std::vector<transport*>& doors, std::int64_t now_ms) {
   auto& p = *free[random_.below(free.size())];
   if (!p.asking) {
     p.version_floor = 0;
-    p.must_contain.clear();
+    p.must_find.reset();
     const bool reads = opened && random_.one_in(4);
     auto& a = begin(!opened ? story_.opening[opening_++] : reads ? look_around(p) : story_.next(random_, known_));
     if (!opened) a.keyed = true;
+    if (opened && !reads) ++known_.wished;
     p.asking = a.number - 1;
   }
   send(p, doors.size() == 1 ? *doors.front() : *doors[random_.below(doors.size())], now_ms);
@@ -84,6 +85,7 @@ asked& people::begin(const wish& w) {
   a.verb = w.verb;
   a.path = w.path;
   a.body = w.body;
+  a.command = w.command;
   a.keyed = (w.verb == method::post || w.verb == method::patch) && !random_.one_in(5);
   if (w.verb == method::patch || w.verb == method::put || w.verb == method::remove) {
     const auto known = versions_.find(w.path);
@@ -133,7 +135,11 @@ bool people::hear(std::int64_t now_ms) {
   transcript_.append(std::to_string(r.status)).append(" ").append(is_read(a.verb) && a.path.starts_with("/actuator") ? "" : r.body);
   transcript_.append("\n");
   expect_usual(p, a, r);
-  if (r.status >= 400 && json::parse(r.body).value("outcome", "") == "not-done") ++a.refused;
+  if (r.status >= 400) {
+    const auto problem = json::parse(r.body);
+    if (problem.value("outcome", "") == "not-done") ++a.refused;
+    a.last_problem = problem.value("detail", "");
+  }
   if (is_read(a.verb))
     check_reading(p, a, r);
   else if (r.status < 300)
@@ -174,7 +180,7 @@ void people::take_grant(asked& a, const http::response& r) {
     found_.expect(!a.keyed || same, "request ", a.number, " was answered ", a.granted->body.dump(), ", and under the same key ", r.body);
     return;
   }
-  const auto& at = now.location.empty() ? a.path : now.location;
+  const auto at = now.location.empty() ? resource_path(a.path) : now.location;
   if (now.version && a.verb != method::remove) {
     const auto [known, fresh] = versions_.try_emplace(at, *now.version);
     if (!fresh && known->second > 0) known->second = std::max(known->second, *now.version);
@@ -190,14 +196,16 @@ bool people::stays(const std::string& path) const {
 }
 
 // Whoever has been answered sees what he was answered, or something later.
-void people::check_reading(const person& p, const asked& a, const http::response& r) {
+void people::check_reading(const person& p, asked& a, const http::response& r) {
   if (p.version_floor > 0 && stays(a.path)) {
-    found_.expect(r.status == 200, a.path, " had version ", p.version_floor, ", and is answered ", r.status);
+    if (r.status == 404) a.missed = missed_row{a.path};
+    found_.expect(r.status == 200 || r.status == 404, a.path, " had version ", p.version_floor, ", and is answered ", r.status);
     found_.expect(!r.version || *r.version >= p.version_floor, a.path, " had version ", p.version_floor, ", and is shown with ",
                   r.version.value_or(0));
   }
-  if (!p.must_contain.empty() && stays(p.must_contain))
-    found_.expect(r.status == 200 && r.body.find(p.must_contain + "\"") != std::string::npos, a.path, " does not find ", p.must_contain);
+  if (!p.must_find || !stays(p.must_find->location)) return;
+  found_.expect(r.status == 200, a.path, " is answered ", r.status);
+  if (r.body.find(p.must_find->location + "\"") == std::string::npos) a.missed = p.must_find;
 }
 
 wish people::look_around(person& p) {
@@ -216,6 +224,7 @@ wish people::look_around(person& p) {
       return {method::get, std::string(follow_from) + std::to_string(random_.below(1 + known_.asked * 3))};
     case 2: {
       const auto& c = system_.contexts[random_.below(system_.contexts.size())];
+      if (!c.resource && system_.views.empty()) return {method::get, "/"};
       const auto& collection = c.resource ? c.resource->collection : system_.views.front().resource.collection;
       return {method::get,
               "/" + collection + "?page=" + std::to_string(random_.below(3)) + "&size=" + std::to_string(1 + random_.below(30))};
@@ -237,13 +246,16 @@ wish people::search_for(person& p, const asked& made) {
   for (const auto& c : system_.contexts) {
     if (!c.resource || c.resource->collection != collection || c.resource->finders.empty()) continue;
     const auto& finder = c.resource->finders[random_.below(c.resource->finders.size())];
+    if (finder.sum_of || finder.plain_array) return {};  // their answers have no links
     auto path = "/" + collection + "/search/" + finder.name + "?size=1000";
     for (const auto at : finder.fields) {
-      const std::string name(c.resource->row->fields[at].name);
+      const auto& field = c.resource->row->fields[at];
+      if (field.has_parts() || !finder.among.empty()) return {};
+      const std::string name(field.name);
       if (!made.granted->body.contains(name) || made.granted->body[name].is_null()) return {};
       path += "&" + name + "=" + in_url(made.granted->body[name]);
     }
-    p.must_contain = made.granted->location;
+    p.must_find = missed_row{made.granted->location, &finder};
     return {method::get, path};
   }
   return {};

@@ -42,7 +42,7 @@ class people {
     std::int64_t patience_ends_ms = 0;
     std::uint64_t version_floor = 0;  // of what he reads: that much was answered before he asked
     std::uint64_t events_floor = 0;   // up to there events were seen before he asked
-    std::string must_contain;         // a link that the search must find
+    std::optional<missed_row> must_find;
   };
 
   void send(person& p, transport& through, std::int64_t now_ms);
@@ -53,7 +53,7 @@ class people {
   void expect_usual(const person& p, const asked& a, const http::response& r);
   void expect_events(const person& p, const asked& a, const http::response& r);
   void take_grant(asked& a, const http::response& r);
-  void check_reading(const person& p, const asked& a, const http::response& r);
+  void check_reading(const person& p, asked& a, const http::response& r);
   std::string bytes_of(const asked& a) const;
   bool stays(const std::string& path) const;
   /// The story builds on it: asked until it is granted.

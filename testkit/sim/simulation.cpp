@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "config/text_formats.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/people.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
 #include "testkit/sim/trouble.hpp"
 
@@ -18,11 +20,11 @@ using testing::chance;
 namespace {
 
 constexpr std::uint64_t steps = 1500;               // of the schedule, while people have wishes
-constexpr milliseconds rest_limit{20 * 60 * 1000};  // of virtual time; the longest timer of any system takes ten minutes
+constexpr milliseconds rest_limit{20 * 60 * 1000};  // of virtual time, without what is skipped for a timer
 constexpr std::uint64_t rest_steps_max = 500000;    // who does not come to rest may also stand still in time
 
 // Streams of chance that do not disturb one another: a fault more or less leaves the people's wishes as they were.
-enum class stream : std::uint64_t { composition = 1, faults, people, schedule, disk, transport };
+enum class stream : std::uint64_t { composition = 1, faults, people, schedule, disk, transport, skips };
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
 // How a run is furnished: some seeds have tiny limits, some write one record a commit, some put everybody to sleep.
@@ -52,6 +54,8 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   const auto system = s.declare();
   for (const auto& setting : system.settings) n.system[setting.name] = setting.default_value;
   s.furnish(n.system, random);
+  n.currency = s.currency;
+  n.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   for (const auto& c : system.contexts) {
     auto& own = n.contexts[c.name];
     if (random.one_in(4)) own.slow_max = milliseconds(random.between(1, 20));
@@ -68,9 +72,9 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   return f;
 }
 
-class simulation {
+class seeded_run {
  public:
-  simulation(const story& s, const run_plan& plan)
+  seeded_run(const story& s, const run_plan& plan)
       : story_(s),
         plan_(plan),
         furniture_(furnish(s, plan.seed, plan.faults)),
@@ -99,6 +103,7 @@ class simulation {
     }
     trouble.end();
     people_.wish_nothing_more();
+    if (story_.timers_run_for) timers_end_ms_ = site_->now_ms() + story_.timers_run_for->count();
     come_to_rest(trouble);
     if (out_.found.none()) {  // still all true after a recovery
       site_->restart();
@@ -137,16 +142,25 @@ class simulation {
   // Faults have ceased: within a bound of virtual time nothing is left to do. Pauses grow while there are only timers to wait for.
   void come_to_rest(trouble& trouble) {
     constexpr milliseconds shortest{1}, longest{30000};
-    const auto limit_ms = site_->now_ms() + rest_limit.count();
+    auto limit_ms = site_->now_ms() + rest_limit.count();
     const auto steps_limit = out_.steps + rest_steps_max;
     auto lacks = rest_lacks();
     for (auto pause = shortest; !lacks.empty() && site_->does_not_start().empty() && site_->now_ms() < limit_ms && out_.steps < steps_limit;
          lacks = rest_lacks()) {
       trouble.start_contexts();
+      if (const auto left = timers_end_ms_ ? only_timer_left() : std::nullopt; left && *left > shortest) {
+        if (site_->now_ms() + left->count() > *timers_end_ms_) return;
+        site_->pass_time(*left);
+        limit_ms = site_->now_ms() + rest_limit.count();
+      }
       pause = !people_.content() || site_->works() ? shortest : std::min(pause * 2, longest);
       take_step(pause);
     }
     out_.found.expect(lacks.empty(), "it does not come to rest: ", lacks);
+  }
+  /// How long until the next timer, if nothing else is left to do.
+  std::optional<milliseconds> only_timer_left() {
+    return rest_lacks().ends_with(timers_wait) ? until_next_timer(*site_->acting()) : std::nullopt;
   }
 
   void look() {
@@ -156,9 +170,11 @@ class simulation {
     auto* const node = site_->acting();
     if (node == nullptr) return;
     if (plan_.tamper) plan_.tamper(*node->disk());
-    const final_state end{
-        node->system(),     furniture_.node.system, node->node(),   *node->disk(), read_journal(*node->disk(), node->system()),
-        people_.requests(), node->sink->delivered,  plan_.nodes > 1};
+    final_state end{node->system(),     furniture_.node.system, node->node(),   *node->disk(), read_journal(*node->disk(), node->system()),
+                    people_.requests(), node->sink->delivered,  plan_.nodes > 1};
+    end.refusal_may_be_one_event = story_.refusal_may_be_one_event;
+    if (timers_end_ms_) end.timers_end_ms = node->clock().wall().ms;
+    end.node = node;
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
@@ -183,7 +199,8 @@ class simulation {
   const system_declaration system_;
   chance schedule_;
   people people_;
-  std::unique_ptr<site> site_;  // last: requests that it still has are the people's
+  std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
+  std::unique_ptr<site> site_;                 // last: requests that it still has are the people's
 };
 
 }  // namespace
@@ -193,6 +210,19 @@ fault_list faults_of(std::uint64_t seed, place where) {
   return draw_faults(random, steps, where);
 }
 
-run_result run(const story& s, const run_plan& plan) { return simulation(s, plan).go(); }
+fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed) {
+  chance random(seed_of(seed, stream::skips));
+  for (auto n = random.below(4); n > 0; --n) faults.push_back({fault_kind::skip_to_timer, random.below(steps), random.below(100)});
+  std::ranges::stable_sort(faults, {}, &fault::step);
+  return faults;
+}
+
+// Files take twice as long. Seven has no factor in common with the number of Crema's own systems, so each gets its share.
+place place_of_seed(std::uint64_t seed, std::size_t nodes) {
+  constexpr std::uint64_t on_files_one_in = 7;
+  return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
+}
+
+run_result run(const story& s, const run_plan& plan) { return seeded_run(s, plan).go(); }
 
 }  // namespace crema::sim

@@ -38,6 +38,10 @@ struct run_result {
 
 /// The faults that a seed draws for itself.
 fault_list faults_of(std::uint64_t seed, place where = place::in_memory);
+/// The same, and up to three of the kind skip_to_timer.
+fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed);
+/// Where a seed runs unless somebody chooses.
+place place_of_seed(std::uint64_t seed, std::size_t nodes);
 run_result run(const story& s, const run_plan& plan);
 
 }  // namespace crema::sim

@@ -1,8 +1,12 @@
-// One system in the simulation: what its people want, and what must be true of it in the end. Each in stories/.
+// One system in the simulation: what its people want, and what must be true of it in the end. It is generated from the
+// declaration (generated_wishes.hpp), or written by hand, as in behaviors/cafeteria/tests/story.cpp.
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,9 +14,9 @@
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
 #include "http/message/message.hpp"
+#include "testkit/chance.hpp"
 #include "testkit/sim/final_state.hpp"
 #include "testkit/sim/findings.hpp"
-#include "testkit/chance.hpp"
 
 namespace crema::sim {
 
@@ -20,13 +24,15 @@ namespace crema::sim {
 struct wish {
   http::method verb = http::method::get;
   std::string path;
-  nlohmann::json body = {};  ///< null: none
+  nlohmann::json body = {};              ///< null: none
+  const record_type* command = nullptr;  ///< what it stands for, if the story says so
 };
 
 /// What people know: the numbers of what they were told was made, by collection; how many requests there were.
 struct knowledge {
   std::map<std::string, std::vector<std::uint64_t>> made;
   std::size_t asked = 0;
+  std::size_t wished = 0;  ///< of those, the ones that the story's `next` has made
 
   /// The number of something in the collection, mostly of something recent; 1 where nothing is known.
   std::uint64_t some(const std::string& collection, testing::chance& random) const {
@@ -41,18 +47,19 @@ struct knowledge {
 
 struct story {
   std::string_view system;
-  system_declaration (*declare)();
+  std::function<system_declaration()> declare;
   /// The system's own settings, as this seed has them.
-  void (*furnish)(system_settings& settings, testing::chance& random);
+  std::function<void(system_settings& settings, testing::chance& random)> furnish;
   std::vector<wish> opening;  ///< asked one after the other before everything else
-  wish (*next)(testing::chance& random, const knowledge& known);
+  std::function<wish(testing::chance& random, const knowledge& known)> next;
   /// When everything has come to rest.
-  void (*check)(const final_state& end, findings& found);
-};
+  std::function<void(const final_state& end, findings& found)> check;
 
-/// Of each system that has one (behaviors/<system>/tests/story.cpp).
-std::vector<story> all_stories();
-/// Throws std::out_of_range for a system without one.
-story story_of(std::string_view system);
+  std::string currency = {};  ///< the setting shop.currency
+  /// Set: a timer that is due later than this after the faults have ended need not go off.
+  std::optional<std::chrono::milliseconds> timers_run_for = {};
+  /// False: a refused chain records nothing, or an event and its undoing. Then a record of one event proves success.
+  bool refusal_may_be_one_event = false;
+};
 
 }  // namespace crema::sim

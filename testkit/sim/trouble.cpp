@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "testkit/sim/sites/node_steps.hpp"
+
 namespace crema::sim {
 
 namespace {
@@ -58,6 +60,7 @@ void trouble::last(const fault& f, std::function<void()> stop) {
 }
 
 bool trouble::strikes(const fault& f) {
+  if (f.kind == fault_kind::skip_to_timer) return skip_to_timer(f);
   const auto actor = actor_killed_by(f.kind);
   const bool is_of_actors =
       !actor.empty() || !board_name_of(f.kind).empty() || f.kind == fault_kind::stop_context || f.kind == fault_kind::sink_fails;
@@ -72,6 +75,15 @@ bool trouble::strikes(const fault& f) {
   }
   if (!whom_.strike(f)) return false;
   if (lasts(f.kind)) last(f, [this] { whom_.mend(); });
+  return true;
+}
+
+bool trouble::skip_to_timer(const fault& f) {
+  auto* const n = whom_.acting();
+  const auto left = n == nullptr ? std::nullopt : until_next_timer(*n);
+  if (!left) return false;
+  const std::chrono::milliseconds early(1 + f.pick % 20);
+  if (*left > early) whom_.pass_time(*left - early);
   return true;
 }
 
@@ -130,6 +142,7 @@ nlohmann::json board_fault(const fault& f, const system_declaration& system) {
 }  // namespace
 
 bool trouble::inject(testing::virtual_node& n, const fault& f) {
+  if (f.kind == fault_kind::inject_stall && n.system().views.empty()) return false;
   const auto wanted = board_fault(f, n.system());
   if (const auto added = n.node().add_fault(wanted); !added) throw std::logic_error(wanted.dump() + ": " + added.why().detail);
   return true;

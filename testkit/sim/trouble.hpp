@@ -32,6 +32,7 @@ class trouble {
   };
   /// False: there is nobody whom it could strike at this moment; it waits.
   bool strikes(const fault& f);
+  bool skip_to_timer(const fault& f);
   static bool kill(testing::virtual_node& n, std::string_view actor, std::uint64_t pick);
   bool stop_context(testing::virtual_node& n, const fault& f);
   static bool inject(testing::virtual_node& n, const fault& f);

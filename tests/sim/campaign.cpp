@@ -6,8 +6,8 @@
 #include <map>
 #include <stdexcept>
 
-#include "tests/sim/shards.hpp"
 #include "testkit/sim/shrink.hpp"
+#include "tests/sim/shards.hpp"
 
 namespace crema::sim {
 
@@ -48,10 +48,8 @@ void tell_failure(std::ostream& out, const story& s, const run_plan& plan, const
   if (fewer.faults.size() < plan.faults.size()) out << "with fewer faults: " << replay_command(s, fewer) << std::endl;
 }
 
-// Of one node. Files take twice as long. Seven has no factor in common with the number of systems, so each gets its share.
-place place_of(const campaign& c, std::uint64_t seed) {
-  constexpr std::uint64_t on_files_one_in = 7;
-  const bool on_files = c.broken ? is_of_files(*c.broken) : c.on_files || seed % on_files_one_in == 0;
+place place_of_one_node(const campaign& c, std::uint64_t seed) {
+  const bool on_files = c.broken ? is_of_files(*c.broken) : c.on_files || place_of_seed(seed, 1) == place::on_files;
   return on_files ? place::on_files : place::in_memory;
 }
 
@@ -148,7 +146,7 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
   tally all;
   for (auto seed = c.first; time.has(seed); ++seed) {
     const auto s = story_of(c, seed);
-    const auto where = nodes > 1 ? place::on_cluster : place_of(c, seed);
+    const auto where = nodes > 1 ? place::on_cluster : place_of_one_node(c, seed);
     run_plan plan{seed, c.faults ? *c.faults : faults_of(seed, where), c.broken, where == place::on_files};
     plan.nodes = nodes;
     auto shown = plan;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "testkit/sim/simulation.hpp"
+#include "tests/sim/stories.hpp"
 
 namespace crema::sim {
 

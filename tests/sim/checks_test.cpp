@@ -96,6 +96,25 @@ TEST_CASE("checks: a granted order that is in the journal is acknowledged, one t
   CHECK(says(m.look(check_acknowledged), "but version 1 of order/1 is"));
 }
 
+TEST_CASE("checks: a read that missed an order is found, unless the field that it searched for has changed") {
+  made_up m;
+  m.order_record(1);
+  const auto position = [](std::string_view name) {
+    return static_cast<std::size_t>(type_of<order>().find(name) - type_of<order>().fields.data());
+  };
+  const finder_declaration by_phone{"findByPhoneNumber", {position("phoneNumber")}}, by_status{"findByStatus", {position("status")}};
+  auto& canceled = m.add({in_order, 1, {}}, 2);
+  canceled.events.push_back(
+      value::of(compose<order_canceled>(*m.journal[0].events[0].as<ordered>(), status{order_status::order_canceled}, cancel_attempt{1})));
+  auto& read = m.requests.emplace_back();
+  read.missed = missed_row{"/orders/1"};
+  CHECK(says(m.look(check_reads), "does not find /orders/1"));
+  read.missed->finder = &by_phone;
+  CHECK(says(m.look(check_reads), "does not find /orders/1"));
+  read.missed->finder = &by_status;
+  CHECK(m.look(check_reads).empty());
+}
+
 TEST_CASE("checks: an order that was refused for certain and is in the journal is found") {
   made_up m;
   auto& a = m.ordered_by(1);

@@ -15,8 +15,8 @@
 #include "storage/tables/layout.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
-#include "testkit/sim/story.hpp"
 #include "testkit/sim/transport.hpp"
+#include "tests/sim/stories.hpp"
 
 namespace crema::sim::restore_test {
 

@@ -3,8 +3,8 @@
 #include <sstream>
 
 #include "storage/tables/layout.hpp"
-#include "tests/sim/campaign.hpp"
 #include "testkit/sim/shrink.hpp"
+#include "tests/sim/campaign.hpp"
 
 namespace crema::sim::simulation_test {
 
@@ -139,7 +139,7 @@ TEST_CASE("simulation: given a list of faults of which two matter, when it is sh
   });
   CHECK(left == fault_list{all[3], all[8]});
   CHECK(runs < 40);
-  CHECK(shrink({}, [](const fault_list&) { return true; }).empty());
+  CHECK(shrink(fault_list{}, [](const fault_list&) { return true; }).empty());
 }
 
 }  // namespace crema::sim::simulation_test

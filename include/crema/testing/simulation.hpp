@@ -8,6 +8,7 @@
 // docs/testing.md lists the checks. The same seed gives the same run. Only one simulation can run in a process at a time.
 //
 // Two environment variables take precedence over the code: CREMA_SEEDS=1-5000 chooses the seeds, and CREMA_REPLAY repeats one run.
+// With CREMA_LOG=1, a repeated run also prints the warnings and errors of its nodes.
 #pragma once
 
 #include <chrono>
@@ -40,6 +41,7 @@ struct simulation_report {
   std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
   std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
   std::vector<std::string> requests;               ///< the commands of that run, each with its answer
+  std::vector<std::string> events;                 ///< what that run recorded, also steps that were undone
 
   bool passed() const noexcept { return findings.empty(); }
 };
@@ -66,8 +68,9 @@ class simulation {
   simulation& currency(std::string code);
   /// Every field with this name takes one of these JSON values, in place of generated ones: values("coupon", {R"("SPRING")", "null"}).
   simulation& values(std::string field_name, std::initializer_list<std::string_view> json_values);
-  /// After the faults, the system must come to rest within this virtual time; 400 days by default. All timers must have gone off by then.
-  simulation& rests_within(std::chrono::milliseconds limit);
+  /// After the faults, virtual time passes until no timer is left, or for this long: 400 days by default. Shorten it for a system whose
+  /// timers set further timers without end.
+  simulation& runs_timers_for(std::chrono::milliseconds limit);
 
   /// Checked at the end of each run. `check` throws if the invariant does not hold, for example by expect().
   simulation& invariant(std::string name, std::function<void(const system_data&)> check);

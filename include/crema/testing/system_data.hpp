@@ -17,11 +17,9 @@
 #include <crema/declaration.hpp>
 #include <crema/testing/expect.hpp>
 
-namespace crema::sim {
-struct stored_system;
-}
-
 namespace crema::testing {
+
+class virtual_node;
 
 /// An argument of a finder, as it stands in a URL: "Paid", "2021-05-05", 7.
 struct finder_argument {
@@ -75,7 +73,7 @@ class system_data {
   std::vector<std::string> dead_letters() const;
 
  protected:
-  virtual sim::stored_system stored() const = 0;
+  virtual virtual_node& source() const = 0;
 
  private:
   std::vector<reference_row> list(const record_type& row, std::string_view collection, call_site where) const;

@@ -69,7 +69,7 @@ class test_node final : public system_data {
   void verify(call_site where = call_site()) const;
 
  private:
-  sim::stored_system stored() const override;
+  virtual_node& source() const override;
 
   class running;
   std::unique_ptr<running> running_;

@@ -5,10 +5,10 @@
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/sites/cluster_node.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
-#include "testkit/disk/scratch_disk.hpp"
 #include "testkit/simulated_network.hpp"
 
 namespace crema::sim {

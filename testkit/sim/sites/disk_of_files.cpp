@@ -10,8 +10,8 @@
 #include "storage/lmdb/page_check.hpp"
 #include "storage/log/log_recovery.hpp"
 #include "storage/node_store.hpp"
-#include "testkit/sim/sites/disk.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/sim/sites/disk.hpp"
 
 namespace crema::sim {
 

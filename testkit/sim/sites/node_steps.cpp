@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "actors/runtime/inbox.hpp"
+
 namespace crema::sim {
 
 bool run_somebody(testing::virtual_node& n, testing::chance& schedule) {
@@ -19,7 +21,7 @@ std::string rest_lacks(testing::virtual_node& n) {
   auto& s = n.shared();
   const auto now = n.disk()->read();
   if (const auto left = now->count(storage::table::outbox); left > 0) return std::to_string(left) + " messages in the outbox";
-  if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left) + " timers";
+  if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left).append(timers_wait);
   if (s.dispatcher.compensations() != 0) return std::to_string(s.dispatcher.compensations()) + " compensations under way";
   if (s.in_flight != 0) return std::to_string(s.in_flight) + " requests in flight";
   for (const auto& c : n.system().contexts) {
@@ -33,6 +35,13 @@ std::string rest_lacks(testing::virtual_node& n) {
     if (at.bulkhead.queued != 0) return in("asks queued " + std::to_string(at.bulkhead.queued));
   }
   return {};
+}
+
+std::optional<std::chrono::milliseconds> until_next_timer(testing::virtual_node& n) {
+  const auto now = n.disk()->read();
+  const auto first = now->open(storage::table::timers);
+  if (!first->seek({})) return std::nullopt;
+  return std::chrono::milliseconds(actors::decode_waiting(first->value(), n.shared().types).due_ms - n.clock().wall().ms);
 }
 
 std::chrono::milliseconds clock_jump(const fault& f) {

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
+#include "testkit/chance.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/fault.hpp"
 #include "testkit/sim/findings.hpp"
 #include "testkit/sim/transport.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/virtual_node.hpp"
 
 namespace crema::sim {

@@ -1,0 +1,342 @@
+// The public simulation: it makes a story of the declaration, runs its seeds (sim/simulation.hpp), and shrinks the first that fails.
+#include <crema/testing/simulation.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+#include <numeric>
+#include <set>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "config/text_formats.hpp"
+#include "core/json.hpp"
+#include "testkit/checked_settings.hpp"
+#include "testkit/replay.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/generated_wishes.hpp"
+#include "testkit/sim/shrink.hpp"
+#include "testkit/sim/simulation.hpp"
+
+namespace crema::testing {
+
+namespace {
+
+constexpr std::uint64_t twice_one_in = 10;  // so many seeds run twice
+constexpr int shrinking_runs_max = 200;     // a count and not a time, so that each machine prints the same
+
+struct simulation_options {
+  std::function<system_declaration()> declare;
+  std::uint64_t seeds = 50;
+  std::size_t nodes = 1;
+  std::string replay, currency;
+  std::map<std::string, std::vector<setting_value>> settings;
+  sim::chosen_values values;
+  std::chrono::milliseconds timers_run_for = std::chrono::days(400);
+  std::vector<std::pair<std::string, std::function<void(const system_data&)>>> invariants;
+  std::set<std::string, std::less<>> exempt;
+};
+
+class data_at_end final : public system_data {
+ public:
+  explicit data_at_end(virtual_node& node) : node_(node) {}
+
+ private:
+  virtual_node& source() const override { return node_; }
+  virtual_node& node_;
+};
+
+// Faults make thousands of warnings.
+class muted_log {
+ public:
+  explicit muted_log(bool muted) : before_(telemetry::mute_log(muted)) {}
+  ~muted_log() { telemetry::mute_log(before_); }
+  muted_log(const muted_log&) = delete;
+  muted_log& operator=(const muted_log&) = delete;
+
+ private:
+  bool before_;
+};
+
+bool has_field_named(const field_list& fields, std::string_view name) {
+  return std::ranges::any_of(fields, [&](const auto& f) { return !f.hidden && (f.name == name || has_field_named(f.parts, name)); });
+}
+
+void check_node_count(std::size_t nodes) {
+  if (nodes != 1 && nodes != 3 && nodes != 5) throw failure("A simulation has 1, 3 or 5 nodes, not " + std::to_string(nodes) + ".");
+}
+
+std::string request_line(const sim::asked& a) {
+  auto line = std::string(http::name_of(a.verb)) + " " + a.path + (a.body.is_null() ? "" : " " + dump_json(a.body)) + " -> ";
+  if (a.granted) return line + std::to_string(a.granted->status) + (a.granted->location.empty() ? "" : " " + a.granted->location);
+  return line + (a.last_status == 0 ? "no answer" : std::to_string(a.last_status) + " " + a.last_problem);
+}
+
+class generated_campaign {
+ public:
+  explicit generated_campaign(const simulation_options& options) : options_(options), system_(options.declare()) {
+    std::vector<const record_type*> commands;
+    for (const auto& c : system_.contexts)
+      if (c.resource)
+        for (const auto& v : c.resource->verbs) commands.push_back(v.command);
+    for (const auto* command : commands) report_.commands[std::string(command->name)];
+    for (const auto& [name, one_of] : options.settings)
+      for (const auto& is : one_of) check_setting(system_, name, is);
+    for (const auto& [name, one_of] : options.values)
+      if (std::ranges::none_of(commands, [&name = name](const auto* c) { return has_field_named(c->fields, name); }))
+        throw failure("values(): no command that a client can send has a field '" + name + "'. Use the name that it has in JSON.");
+  }
+
+  simulation_report go() && {
+    if (report_.commands.empty()) {
+      report_.findings.emplace_back("no command has an HTTP verb or an action, so there is nothing to send; declare one, as by on_create");
+      return std::move(report_);
+    }
+    const char* const asked = std::getenv("CREMA_REPLAY");  // NOLINT(concurrency-mt-unsafe): one thread
+    if (const std::string text = asked != nullptr ? asked : options_.replay; !text.empty())
+      repeat(text);
+    else
+      run_seeds();
+    return std::move(report_);
+  }
+
+ private:
+  void repeat(const std::string& text) {
+    sim::replay r;
+    try {
+      r = sim::parse_replay(text);
+    } catch (const std::invalid_argument& e) { throw failure("The run '" + text + "' cannot be repeated: " + e.what() + "."); }
+    check_node_count(r.nodes);
+    const muted_log quiet(std::getenv("CREMA_LOG") == nullptr);  // NOLINT(concurrency-mt-unsafe)
+    if (!run_and_count(r).found.none()) describe(r);
+  }
+
+  void run_seeds() {
+    const muted_log quiet(true);
+    const auto [first, last] = seeds(options_.seeds);
+    for (auto seed = first; seed <= last; ++seed) {
+      const sim::replay r{
+          seed, options_.nodes, {}, sim::with_skips_to_timers(sim::faults_of(seed, sim::place_of_seed(seed, options_.nodes)), seed)};
+      const auto result = run_and_count(r);
+      if (!result.found.none()) {
+        describe(smallest(r));
+        if (report_.passed()) report_.findings = result.found.all();  // it did not fail again
+        return;
+      }
+      if ((seed - first) % twice_one_in == 0 && run(r).hash != result.hash) {
+        report_.seed = seed;
+        report_.findings.emplace_back(
+            "the same run gave other events or answers the second time: a rule reads a clock, a random number or a variable that outlives "
+            "it");
+        return;
+      }
+    }
+    for (const auto& c : system_.contexts)
+      for (const auto& e : c.events)
+        if (!recorded_.contains(e.type)) report_.events_never_recorded.emplace_back(e.type->name);
+    require_accepted_commands();
+  }
+
+  void require_accepted_commands() {
+    for (const auto& [name, count] : report_.commands)
+      if (count.accepted == 0 && !options_.exempt.contains(name))
+        report_.findings.push_back(name +
+                                   " was never accepted, so its rule is untested. Give its fields examples (such_as), choose them by "
+                                   "values(), run more seeds, or exempt it by may_never_accept().");
+    if (report_.passed() && std::ranges::none_of(report_.commands, [](const auto& c) { return c.second.accepted > 0; }))
+      report_.findings.emplace_back("no command was accepted, so nothing was tested");
+  }
+
+  sim::story story_for(const sim::replay& r) const {
+    sim::story s;
+    s.system = system_.name;
+    s.declare = [this] {
+      auto system = options_.declare();
+      system.formats = config::formats_of(system, "");
+      return system;
+    };
+    s.furnish = [this](system_settings& settings, chance& random) {
+      for (const auto& [name, one_of] : options_.settings) settings[name] = one_of[random.below(one_of.size())];
+    };
+    s.next = sim::generated_wishes(system_, options_.values, options_.currency, r.seed, r.commands);
+    s.check = [this](const sim::final_state& end, sim::findings& found) {
+      for (const auto& [name, check] : options_.invariants) {
+        try {
+          check(data_at_end(*end.node));
+        } catch (const std::exception& e) { found.add("the invariant '", name, "' does not hold: ", e.what()); }
+      }
+    };
+    s.currency = options_.currency;
+    s.timers_run_for = options_.timers_run_for;
+    s.refusal_may_be_one_event = true;
+    return s;
+  }
+
+  sim::run_result run(const sim::replay& r, std::function<void(const sim::final_state&)> show = {}) const {
+    sim::run_plan plan{r.seed, r.faults, {}, sim::place_of_seed(r.seed, r.nodes) == sim::place::on_files, r.nodes};
+    plan.show = std::move(show);
+    return sim::run(story_for(r), plan);
+  }
+
+  sim::run_result run_and_count(const sim::replay& r) {
+    auto result = run(r, [this](const sim::final_state& end) {
+      for (const auto& a : end.requests)
+        if (a.command != nullptr) count(a);
+      for (const auto& record : end.journal)
+        for (const auto& e : record.events) recorded_.insert(&e.type());
+    });
+    ++report_.runs;
+    report_.faults += result.struck.size();
+    return result;
+  }
+
+  void count(const sim::asked& a) {
+    const std::string name(a.command->name);
+    auto& c = report_.commands[name];
+    ++c.sent;
+    if (a.granted) ++c.accepted;
+    if (a.granted || a.last_status / 100 != 4) return;
+    ++c.rejected;
+    auto& times = rejections_[name];
+    if (const auto often = ++times[a.last_problem]; c.usual_rejection.empty() || often > times[c.usual_rejection])
+      c.usual_rejection = a.last_problem;
+  }
+
+  // Faults first: many bugs need none, and then the commands shrink without them.
+  sim::replay smallest(sim::replay r) const {
+    int runs_left = shrinking_runs_max;
+    const auto fails = [&](const sim::replay& other) { return runs_left-- > 0 && !run(other).found.none(); };
+    const auto shrink_faults = [&] {
+      r.faults = sim::shrink(r.faults, [&](const sim::fault_list& some) { return fails({r.seed, r.nodes, r.commands, some}); });
+    };
+    shrink_faults();
+    std::vector<std::size_t> all(run(r).requests);  // more than it has commands
+    std::iota(all.begin(), all.end(), 1);
+    auto fewer = sim::shrink(all, [&](const std::vector<std::size_t>& some) { return fails({r.seed, r.nodes, some, r.faults}); });
+    if (fewer.size() < all.size()) r.commands = std::move(fewer);
+    shrink_faults();
+    return r;
+  }
+
+  void describe(const sim::replay& r) {
+    report_.seed = r.seed;
+    report_.replay = to_text(r);
+    const auto show = [this](const sim::final_state& end) {
+      for (const auto& a : end.requests)
+        if (a.command != nullptr) report_.requests.push_back(request_line(a));
+      for (const auto& record : end.journal)
+        for (const auto& e : record.events)
+          report_.events.push_back(end.system.contexts[record.subject.context].name + "/" + std::to_string(record.subject.id) + " " +
+                                   to_string(e) +
+                                   (record.held           ? " (asked)"
+                                    : record.compensating ? " (undo)"
+                                                          : ""));
+    };
+    report_.findings = run(r, show).found.all();
+  }
+
+  const simulation_options& options_;
+  const system_declaration system_;
+  simulation_report report_;
+  std::set<const record_type*> recorded_;
+  std::map<std::string, std::map<std::string, std::uint64_t>> rejections_;  // by command and detail
+};
+
+void append_section(std::string& out, std::string_view title, const std::vector<std::string>& lines) {
+  constexpr std::size_t shown_max = 30;
+  if (!lines.empty()) out.append(title).append(":\n");
+  for (std::size_t i = 0; i < std::min(lines.size(), shown_max); ++i) out.append("  ").append(lines[i]).append("\n");
+  if (lines.size() > shown_max) out += "  and " + std::to_string(lines.size() - shown_max) + " more\n";
+}
+
+}  // namespace
+
+std::string to_string(const simulation_report& report) {
+  std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails.\n"
+                                     : std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") +
+                                           std::to_string(report.runs) + " runs, " + std::to_string(report.faults) + " faults.\n";
+  append_section(out, "Findings", report.findings);
+  append_section(out, "Requests", report.requests);
+  append_section(out, "Events", report.events);
+  if (!report.replay.empty()) out += "To repeat it, run the test with\n  CREMA_REPLAY='" + report.replay + "'\n";
+  if (report.seed != 0) return out;
+  out += "Commands:\n";
+  for (const auto& [name, c] : report.commands)
+    out += "  " + name + ": " + std::to_string(c.sent) + " sent, " + std::to_string(c.accepted) + " accepted, " +
+           std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.usual_rejection : "") + "\n";
+  append_section(out, "Events that no run recorded", report.events_never_recorded);
+  return out;
+}
+
+struct simulation::plan : simulation_options {};
+
+simulation::simulation(std::function<system_declaration()> declare) : plan_(std::make_unique<plan>()) {
+  plan_->declare = std::move(declare);
+}
+
+simulation::~simulation() = default;
+
+simulation& simulation::seeds(std::uint64_t count) {
+  if (count == 0) throw failure("A simulation needs at least one seed.");
+  plan_->seeds = count;
+  return *this;
+}
+
+simulation& simulation::nodes(std::size_t count) {
+  check_node_count(count);
+  plan_->nodes = count;
+  return *this;
+}
+
+simulation& simulation::replay(std::string run) {
+  plan_->replay = std::move(run);
+  return *this;
+}
+
+simulation& simulation::setting(std::string name, std::initializer_list<setting_value> one_of) {
+  if (one_of.size() == 0) throw failure("setting(): '" + name + "' needs at least one value.");
+  plan_->settings[std::move(name)] = one_of;
+  return *this;
+}
+
+simulation& simulation::currency(std::string code) {
+  check_currency(code);
+  plan_->currency = std::move(code);
+  return *this;
+}
+
+simulation& simulation::values(std::string field_name, std::initializer_list<std::string_view> json_values) {
+  if (json_values.size() == 0) throw failure("values(): '" + field_name + "' needs at least one value.");
+  std::vector<nlohmann::json> parsed;
+  for (const auto text : json_values)
+    if (parsed.emplace_back(json_or_discarded(text)).is_discarded())
+      throw failure("values(): " + std::string(text) + " of '" + field_name + "' is not JSON. A text needs its quotes.");
+  plan_->values[std::move(field_name)] = std::move(parsed);
+  return *this;
+}
+
+simulation& simulation::runs_timers_for(std::chrono::milliseconds limit) {
+  plan_->timers_run_for = limit;
+  return *this;
+}
+
+simulation& simulation::invariant(std::string name, std::function<void(const system_data&)> check) {
+  plan_->invariants.emplace_back(std::move(name), std::move(check));
+  return *this;
+}
+
+simulation& simulation::may_never_accept(const record_type& command) {
+  plan_->exempt.emplace(command.name);
+  return *this;
+}
+
+simulation_report simulation::try_run() const { return generated_campaign(*plan_).go(); }
+
+simulation_report simulation::run(call_site where) const {
+  auto report = try_run();
+  if (!report.passed()) throw failure(to_string(report), where);
+  std::cout << to_string(report) << std::flush;
+  return report;
+}
+
+}  // namespace crema::testing

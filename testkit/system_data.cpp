@@ -1,0 +1,108 @@
+#include <crema/testing/system_data.hpp>
+
+#include <algorithm>
+#include <set>
+
+#include "core/json.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/virtual_node.hpp"
+
+namespace crema::testing {
+
+namespace {
+
+struct found_collection {
+  collection_ref ref;
+  const resource_declaration* resource;
+};
+
+found_collection collection_with(const system_declaration& system, const record_type& row, std::string_view name, call_site where) {
+  std::vector<found_collection> found;
+  std::string known;
+  const auto consider = [&](collection_ref ref, const resource_declaration& r) {
+    known.append(known.empty() ? "" : ", ").append(r.collection).append(" (").append(r.row->name).append(")");
+    if (r.row == &row && (name.empty() || r.collection == name)) found.push_back({ref, &r});
+  };
+  for (const auto& c : system.contexts)
+    if (c.resource) consider({false, c.index}, *c.resource);
+  for (const auto& v : system.views) consider({true, v.index}, v.resource);
+  if (found.size() == 1) return found.front();
+  const auto rows = " rows of " + std::string(row.name);
+  const auto problem = !found.empty() ? "several collections have" + rows + ", so name one"
+                                      : "no collection " + (name.empty() ? "" : "'" + std::string(name) + "' ") + "has" + rows;
+  throw failure(problem + "; there are " + known, where);
+}
+
+page_request every_row() {
+  page_request all;
+  all.limit = 1'000'000;
+  return all;
+}
+
+std::vector<reference_row> numbered_rows(const result<page>& found, call_site where) {
+  if (!found) throw failure("the query was rejected as " + to_string(found.why()), where);
+  std::vector<reference_row> all;
+  for (const auto& r : found->rows) all.push_back({r.id, r.row});
+  return all;
+}
+
+}  // namespace
+
+std::vector<reference_row> system_data::list(const record_type& row, std::string_view collection, call_site where) const {
+  return numbered_rows(source().node().list(collection_with(source().system(), row, collection, where).ref, every_row()), where);
+}
+
+value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {
+  const auto from = collection_with(source().system(), row, collection, where);
+  if (const auto found = source().node().get(from.ref, id)) return found->row;
+  throw failure("there is no " + from.resource->singular + " " + std::to_string(id), where);
+}
+
+std::vector<reference_row> system_data::search(const record_type& row, std::string_view collection, std::string_view name,
+                                               std::initializer_list<finder_argument> arguments, call_site where) const {
+  const auto [ref, resource] = collection_with(source().system(), row, collection, where);
+  const auto finder = std::ranges::find(resource->finders, name, &finder_declaration::name);
+  if (finder == resource->finders.end()) {
+    std::string known;
+    for (const auto& f : resource->finders) known.append(known.empty() ? "" : ", ").append(f.name);
+    throw failure(resource->collection + " has no finder '" + std::string(name) + "'; it has " + (known.empty() ? "none" : known), where);
+  }
+  if (arguments.size() != finder->fields.size())
+    throw failure(finder->name + " takes " + std::to_string(finder->fields.size()) + " arguments", where);
+  std::vector<scalar> parsed;
+  for (const auto& a : arguments) {
+    const auto one = from_text(row.fields[finder->fields[parsed.size()]], a.text);
+    if (!one) throw failure(finder->name + ": " + one.why().detail, where);
+    parsed.push_back(*one);
+  }
+  auto found = source().node().find(ref, finder->sum_of ? resource->finders[*finder->sum_of] : *finder, parsed, every_row());
+  if (found && finder->sum_of) found->rows = sums_of(found->rows, *finder);
+  return numbered_rows(found, where);
+}
+
+std::vector<recorded_event<value>> system_data::events() const {
+  std::vector<recorded_event<value>> all;
+  for (event_query query;;) {
+    const auto found = source().node().events(query);
+    for (const auto& e : found.events) all.push_back({e.id, e.at, e.event});
+    if (found.at_end || found.next == query.from) return all;
+    query.from = found.next;
+  }
+}
+
+std::vector<notification> system_data::notifications() const {
+  std::vector<notification> all;
+  std::set<std::string_view> seen;
+  for (const auto& l : source().sink->delivered)
+    if (seen.insert(l.id).second) all.push_back(l.whole);
+  return all;
+}
+
+std::vector<std::string> system_data::dead_letters() const {
+  std::vector<std::string> all;
+  for (const auto& r : sim::read_journal(*source().disk(), source().system()))
+    if (r.dead_lettered) all.push_back(to_string(r.dead_lettered->message.payload) + ": " + r.dead_lettered->error);
+  return all;
+}
+
+}  // namespace crema::testing

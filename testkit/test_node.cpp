@@ -1,0 +1,177 @@
+#include <crema/testing/test_node.hpp>
+
+#include <algorithm>
+#include <utility>
+
+#include <crema/testing/given_when_then.hpp>
+#include "config/text_formats.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "testkit/checked_settings.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/transport.hpp"
+#include "testkit/virtual_node.hpp"
+
+namespace crema::testing {
+
+using std::chrono::milliseconds;
+
+namespace {
+
+actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options) {
+  actors::runtime_settings settings;
+  settings.system = defaults_of(system);
+  for (const auto& [name, is] : options.settings) {
+    check_setting(system, name, is);
+    settings.system[name] = is;
+  }
+  check_currency(options.currency);
+  settings.currency = options.currency;
+  settings.partitions = 2;  // each has actors to start
+  if (!config::is_time_zone(options.time_zone)) throw failure("This machine knows no time zone '" + options.time_zone + "'.");
+  settings.local_time = config::local_time_in(options.time_zone);
+  settings.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
+  return settings;
+}
+
+system_declaration with_formats(system_declaration system) {
+  system.formats = config::formats_of(system, "");
+  return system;
+}
+
+}  // namespace
+
+// One version of the system. The next one takes over its store, its clock and its notifications.
+class test_node::running : public virtual_node {
+ public:
+  running(const system_declaration& system, const node_options& options, std::shared_ptr<storage::store> disk)
+      : virtual_node(with_formats(system), runtime_settings_for(system, options), std::move(disk)) {}
+
+  /// Runs the node, and lets time pass if that is not enough. Returns whether `done` came true within a virtual minute.
+  template <class Done>
+  bool run_until(Done done) {
+    run_until_idle();
+    for (int waited_ms = 0; !done() && waited_ms < 60'000; waited_ms += 5) {
+      pass_time(milliseconds(5));
+      run_until_idle();
+    }
+    if (!failed_with.empty()) throw failure("The node cannot go on: " + failed_with);
+    return done();
+  }
+  void start_and_recover() {
+    start();
+    if (!run_until([this] { return node().ready(); })) throw failure("The node does not become ready.");
+  }
+
+  result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
+    const auto* const receiver = system().receiver_of(command.type());
+    if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
+    command_request request;
+    request.context = receiver->index;
+    request.id = id;
+    request.command = command;
+    const auto answer = std::make_shared<std::optional<command_answer>>();
+    node().ask(std::move(request), [answer](command_answer a) { *answer = std::move(a); });
+    if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
+    if ((*answer)->refused) return *(*answer)->refused;
+    return (*answer)->resource.id;
+  }
+
+  void switch_context(std::string_view name, bool to_running, call_site where) {
+    const auto answer = std::make_shared<std::optional<std::string>>();
+    node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
+    if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
+    if (!(*answer)->empty()) throw failure(**answer, where);
+  }
+
+  std::uint64_t requests = 0;
+};
+
+test_node::test_node(system_declaration system, const node_options& options)
+    : running_(std::make_unique<running>(system, options, storage::make_memory_store())) {
+  running_->start_and_recover();
+}
+
+test_node::~test_node() = default;
+
+virtual_node& test_node::source() const { return *running_; }
+
+result<std::uint64_t> test_node::try_create(const any_record& command, call_site where) { return running_->ask({}, command, where); }
+
+result<std::uint64_t> test_node::try_send(std::uint64_t id, const any_record& command, call_site where) {
+  return running_->ask(id, command, where);
+}
+
+std::uint64_t test_node::create(const any_record& command, call_site where) {
+  const auto id = try_create(command, where);
+  if (!id) throw failure(to_string(command) + " was rejected as " + to_string(id.why()), where);
+  return *id;
+}
+
+void test_node::send(std::uint64_t id, const any_record& command, call_site where) {
+  if (const auto done = try_send(id, command, where); !done)
+    throw failure(to_string(command) + " to number " + std::to_string(id) + " was rejected as " + to_string(done.why()), where);
+}
+
+http_response test_node::request(std::string_view method, std::string_view target, std::string_view json_body, call_site where) {
+  const auto line = std::string(method) + " " + std::string(target);
+  auto bytes = line + " HTTP/1.1\r\nHost: localhost\r\n";
+  if (!json_body.empty()) bytes += "Content-Type: application/json\r\nContent-Length: " + std::to_string(json_body.size()) + "\r\n";
+  sim::transport through(running_->node(), running_->clock(), ++running_->requests);
+  const auto x = through.send(bytes.append("\r\n").append(json_body));
+  if (!running_->run_until([&] { return x->answer.has_value(); })) throw failure(line + " got no answer", where);
+  return {x->answer->status, x->answer->body};
+}
+
+timestamp test_node::now() const { return running_->clock().wall(); }
+
+// Pauses double, so that retries with a back-off get their turns, and a year takes few steps.
+void test_node::advance(milliseconds duration) {
+  for (milliseconds pause(1); duration.count() > 0;) {
+    const auto timer = std::max(milliseconds(1), sim::until_next_timer(*running_).value_or(milliseconds::max()));
+    const auto step = std::min({duration, pause, timer});
+    running_->pass_time(step);
+    running_->run_until([] { return true; });
+    duration -= step;
+    pause = step == timer ? milliseconds(1) : pause * 2;
+  }
+}
+
+void test_node::stop_context(std::string_view name, call_site where) { running_->switch_context(name, false, where); }
+
+void test_node::start_context(std::string_view name, call_site where) { running_->switch_context(name, true, where); }
+
+void test_node::crash_and_restart() {
+  running_->stop();
+  running_->start_and_recover();
+}
+
+void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
+  auto next = std::make_unique<running>(system, options, running_->disk());
+  next->clock() = running_->clock();
+  next->sink = running_->sink;
+  running_->stop();
+  try {
+    next->start_and_recover();
+  } catch (const std::exception& e) {
+    next.reset();
+    running_->start_and_recover();
+    throw failure(std::string("the node refuses to start: ") + e.what(), where);
+  }
+  running_ = std::move(next);
+}
+
+void test_node::verify(call_site where) const {
+  auto& n = *running_;
+  const system_settings no_settings;
+  const std::vector<sim::asked> no_requests;
+  const sim::final_state end{n.system(),  no_settings,      n.node(), *n.disk(), sim::read_journal(*n.disk(), n.system()),
+                             no_requests, n.sink->delivered};
+  sim::findings found;
+  for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
+  std::string all;
+  for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);
+  if (!all.empty()) throw failure("the node's data are not in order:" + all, where);
+}
+
+}  // namespace crema::testing
