@@ -74,9 +74,28 @@ void check_fields(const record_type& type) {
   });
 }
 
+// An action's name is the end of a path, the name of a link, and what a grant allows.
+void check_action(const resource_declaration& r, const verb_declaration& v) {
+  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
+  const auto is_allowed = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9') || c == '-'; };
+  const auto action = "the action '" + v.action + "' of '" + r.collection + "' ";
+  if (v.action.empty() || !is_letter(v.action.front()) || !std::ranges::all_of(v.action, is_allowed))
+    mistake(action + "needs a name of letters, digits and hyphens that begins with a letter");
+  const std::set<std::string_view> reserved{"change", "create",  "curies", "events", "read",
+                                            "remove", "replace", "self",   "trace",  r.singular};
+  if (reserved.contains(v.action)) mistake(action + "has the name of a path, a link or a permission that is there already; rename it");
+  for (const auto& other : r.verbs) {
+    if (&other != &v && name_of(other) == v.action) mistake(action + "has the name of another action or status; rename it");
+    if (&other != &v && other.on == verb::action && other.command == v.command)
+      mistake(action + "sends the same command as '" + other.action + "'; give each a command of its own");
+  }
+}
+
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
   if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', as the number of each row is already");
+  for (const auto& v : r.verbs)
+    if (v.on == verb::action) check_action(r, v);
   std::set<std::string> finders;
   for (const auto& f : r.finders) {
     if (!finders.insert(f.name).second) mistake("'" + r.collection + "' has two finders called '" + f.name + "'");
@@ -242,9 +261,23 @@ std::string_view name_of(const verb_declaration& v) noexcept {
     case verb::create: return "create";
     case verb::replace: return "replace";
     case verb::remove: return "remove";
+    case verb::action: return v.action;
     case verb::patch: break;
   }
   return v.status.empty() ? "change" : std::string_view(v.status);
+}
+
+std::vector<told_command> policy_declaration::commands_for(const void* recorded, const event_meta& meta) const {
+  auto all = make(recorded, meta);
+  if (to)
+    for (auto& told : all) told.to = to(recorded, told.command.data());
+  return all;
+}
+
+const verb_declaration* context_declaration::impossible_action(const record_type& command, const void* present) const {
+  for (const auto& v : resource->verbs)
+    if (v.command == &command && v.is_possible && !v.is_possible(present)) return &v;
+  return nullptr;
 }
 
 const command_handler* context_declaration::handler_of(const record_type& command) const noexcept {

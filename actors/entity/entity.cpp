@@ -227,6 +227,10 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
     reference_data::reading references(*shared_.references);
     const auto g = circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
+    if (decided && !so_far && d->kind == delivery_kind::request && !d->creates)
+      if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
+        decided = rejection::conflict("In its present state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
+                                      " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
     if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
       await_reference_data(d);
     } else if (!decided) {
@@ -420,18 +424,18 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
   for (const auto& event : o.events) {
     for (const auto& p : shared_.system.policies) {
       if (p.event != &event.type()) continue;
-      auto command = p.make(event.data(), meta);
-      if (!command) continue;
       const auto& receiver = shared_.system.contexts[p.receiver];
-      storage::address to{p.receiver, who_.id, {}};
-      if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
-      if (p.to) to.id = p.to(event.data(), meta).value_or(who_.id);
-      auto where = shared_.locations.lane_of(to);
-      // A receiver with the sender's own number lives in the same shard.
-      if (const auto in = shared_.settings.place; in.shards > 1 && (p.to || receiver.key_of))
-        if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard)
-          where = storage::lane_to_shard(to.context, shard);
-      add(std::move(to), where, std::move(command));
+      for (auto& [command, number] : p.commands_for(event.data(), meta)) {
+        storage::address to{p.receiver, who_.id, {}};
+        if (receiver.key_of) to = {p.receiver, 0, receiver.key_of(command)};
+        if (number) to.id = *number;
+        auto where = shared_.locations.lane_of(to);
+        // A receiver with the sender's own number lives in the same shard.
+        if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of))
+          if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard)
+            where = storage::lane_to_shard(to.context, shard);
+        add(std::move(to), where, std::move(command));
+      }
     }
     if (d.compensating) continue;  // nobody is told of a step that never counted
     for (const auto& n : shared_.system.notifications)

@@ -9,6 +9,7 @@
 
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
+#include "http/access/doorkeeper.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/person.hpp"
 #include "http/message/representation.hpp"
@@ -167,11 +168,15 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
   return invalid_field("id", "the path says " + std::to_string(*id) + ", and an id never changes.");
 }
 
-std::optional<problem> take_body(const site& s, const resource_entry& entry, const request& r, command_request& command) {
-  auto parsed = parse_body(r, s.settings.json_depth_max);
+std::optional<problem> take_body(const site& s, const resource_entry& entry, const verb_declaration* named, const request& r,
+                                 command_request& command) {
+  // An action needs no body. It needs the media type all the same, which a form of another site cannot send.
+  const bool has_no_body = named != nullptr && r.body.empty();
+  if (auto p = has_no_body ? refuse_form(r) : std::nullopt) return p;
+  auto parsed = has_no_body ? json::object() : parse_body(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
-  const auto* chosen = entry.find(verb_of(r.verb));
+  const auto* chosen = named != nullptr ? named : entry.find(verb_of(r.verb));
   std::vector<std::string_view> ignored{"_links", "_embedded"};  // what was read can be written back
   if (r.verb == method::patch) {
     auto choice = choose_patch(entry, body);
@@ -198,8 +203,9 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
 }
 
 // Fills in the command, whose id is set.
-std::optional<problem> take_request(const site& s, const resource_entry& entry, const request& r, command_request& command) {
-  const auto wanted = verb_of(r.verb);
+std::optional<problem> take_request(const site& s, const resource_entry& entry, const verb_declaration* named, const request& r,
+                                    command_request& command) {
+  const auto wanted = named != nullptr ? verb::action : verb_of(r.verb);
   if (entry.context == nullptr || !entry.takes(wanted))
     return method_not_allowed(r, command.id ? entry.item_allow : entry.collection_allow);
   if (s.settings.require_idempotency_key && !r.has_idempotency_key) return problem{problem_code::idempotency_key_missing, {}};
@@ -210,7 +216,7 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
     const auto& type = *entry.find(verb::remove)->command;
     command.command = value(type, type.make());
     if (auto refused = take_idempotency_key(r, json::object(), command)) return refused;
-  } else if (auto p = take_body(s, entry, r, command)) {
+  } else if (auto p = take_body(s, entry, named, r, command)) {
     return p;
   }
   if (!command.id) return std::nullopt;
@@ -267,13 +273,14 @@ std::variant<json, problem> parse_body(const request& r, std::size_t depth_max) 
 
 // A client that repeats a request under its key gets its answer again, though the resource may have left its collection by that very
 // request, or is no longer one that it may change.
-action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id) {
+action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,
+                    const verb_declaration* named) {
   std::optional<problem> refused;
   if (id && !may_read(s, c, entry, *id)) refused = no_such_resource();
   if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
   command_request command;
   command.id = id;
-  if (const auto p = take_request(s, entry, c.r, command)) return render(refused ? *refused : *p, c.r);
+  if (const auto p = take_request(s, entry, named, c.r, command)) return render(refused ? *refused : *p, c.r);
   if (!refused) refused = authorize_command(s, c, entry, command);
   if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
   if (refused) command.expected_version = nobodys_version;
@@ -290,7 +297,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   } else {
     const auto url_base = s.base(r);
     result.version = answer.resource.version;
-    if (r.verb == method::post) {
+    if (!plan.command.id) {
       result.status = 201;
       text_appender line(result.headers);
       line.append("Location: ").append(url_base).append("/").append(plan.entry->declared->collection).append("/");

@@ -57,7 +57,8 @@ response describe_problems(const request& r, const std::string* slug);
 
 // commands.cpp
 /// `id` is absent for a POST to the collection. The method decides on the verb; 405 where the resource does not offer it.
-action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id);
+action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,
+                    const verb_declaration* named = nullptr);
 /// The body as a JSON object: content type, depth, UTF-8 and form are checked. `discarded` JSON is never returned.
 std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t depth_max);
 

@@ -34,6 +34,11 @@ action answer_resource(const site& s, const call_ptr& c, const resource_entry& e
   if (id && c->size() == 3 && (*c)[2] == "events" && entry.context != nullptr)
     return on_route(entry.events_route, answer_history_of(s, c, entry, *id));
   if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, answer_causal_tree(s, c, entry, *id));
+  for (const auto& a : entry.actions) {
+    if (!id || c->size() != 3 || (*c)[2] != a.declared->action) continue;
+    if (auto refused = refuse_method(r, "POST, OPTIONS")) return on_route(a.route, std::move(*refused));
+    return on_route(a.route, plan_command(s, *c, entry, id, a.declared));
+  }
   return render(no_such_resource(), r);
 }
 

@@ -177,6 +177,18 @@ operation command_operation(const resource_declaration& r, verb on) {
   return o;
 }
 
+// Its schema has a name of its own: a PATCH may offer the same command, with a status.
+std::string schema_name(const verb_declaration& v) { return std::string(v.command->name) + (v.on == verb::action ? "Action" : ""); }
+
+operation action_operation(const resource_declaration& r, const verb_declaration& v) {
+  operation o{r.collection, "The action " + v.action + " on one of /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
+  o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible.";
+  o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
+  o.body = body_of(as_json(schema_ref(schema_name(v))));  // required, so that generated clients send its media type
+  o.responses["200"] = answer("The resource as it is now, durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+  return o;
+}
+
 // From what a POST made to what can be done with it. OpenAPI cannot take a number out of a URL by itself; tools that can, read the pattern.
 void add_links(json& document, json& created, const std::string& item) {
   for (const auto* method : {"get", "patch", "put", "delete"}) {
@@ -196,7 +208,7 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   const auto embedded = object({{r.collection, list_of(schema_ref(r.singular))}});
   schemas[r.collection + "Page"] = object({{"_embedded", embedded}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}});
   for (const auto& v : r.verbs)
-    if (v.on != verb::remove) schemas[std::string(v.command->name)] = body_schema(r, v, times);
+    if (v.on != verb::remove) schemas[schema_name(v)] = body_schema(r, v, times);
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";
@@ -207,6 +219,9 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   add_head_and_options(paths[item]);
   for (const auto& [on, method] : verb_methods)
     if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
+  for (const auto& v : r.verbs)
+    if (v.on == verb::action)
+      paths[item + "/" + v.action] = {{"parameters", json::array({parameter_ref("id")})}, {"post", action_operation(r, v)}};
   if (offers(r, verb::create)) add_links(document, paths[all]["post"]["responses"]["201"], item);
   paths[all + "/search"]["get"] =
       conditional({r.collection, "The finders of " + all, ok("A link for each, as a URI template.", as_hal("linksOnly"))});

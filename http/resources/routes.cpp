@@ -80,6 +80,8 @@ void route_table::add(collection_ref ref, const resource_declaration& declared, 
     e.events_route = add_template(base + "/{id}/events");
     e.trace_route = add_template(base + "/{id}/trace");
   }
+  for (const auto& v : declared.verbs)
+    if (v.on == verb::action) e.actions.push_back({&v, add_template(base + "/{id}/" + v.action)});
   e.search_route = add_template(base + "/search");
   for (const auto& f : declared.finders) e.finder_routes.push_back(add_template(base + "/search/" + f.name));
   e.collection_allow = e.item_allow = read_only;

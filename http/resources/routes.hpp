@@ -66,7 +66,12 @@ struct resource_entry {
   const resource_declaration* declared = nullptr;
   const context_declaration* context = nullptr;  ///< nullptr: a view
   route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0;
-  std::vector<route_id> finder_routes = {};            ///< as declared->finders
+  std::vector<route_id> finder_routes = {};  ///< as declared->finders
+  struct named_action {
+    const verb_declaration* declared = nullptr;
+    route_id route = 0;
+  };
+  std::vector<named_action> actions = {};
   std::string collection_allow = {}, item_allow = {};  ///< values of Allow
 
   /// The verb's declaration, or nullptr. `status` only narrows a PATCH.

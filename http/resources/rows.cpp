@@ -229,6 +229,12 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   href();
   links.append("\"},\"").append(entry.declared->singular);
   href();
+  for (const auto& a : entry.actions) {
+    if (a.declared->is_possible && !a.declared->is_possible(row.row.data())) continue;
+    links.append("\"},\"").append(a.declared->action);
+    href();
+    links.append("/").append(a.declared->action);
+  }
   links.append("\"}}}").flush();
 }
 

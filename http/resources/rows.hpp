@@ -53,7 +53,7 @@ void append_link(std::string& out, std::string_view name, std::string_view url);
 /// Percent-encodes what is valid in a target but would break a JSON text or a URI (a quote, a backslash, non-ASCII bytes).
 std::string safe_in_json(std::string_view query);
 
-/// `{fields…,"_links":{"self":…,"<singular>":…}}`
+/// `{fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that is possible.
 void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row, time_form times);
 /// `{"id":1,fields…}`: an element of a plain array.
 void append_plain_row(std::string& out, const record_type& type, const stored_row& row, time_form times);

@@ -10,6 +10,12 @@
 //   if (!g.reply<payment_approved>()) return ask<approve_payment>(c).undone_by<void_payment>();
 //   return record_event<ordered>(c, create_time{g.now});
 //
+// A decision may ask several partners at the same time. It is made again when all have replied; if one refuses, the others' steps are
+// undone:
+//
+//   if (g.replies.empty()) return ask_each(c.seats, [](auto seat) { return ask(hold_seat{seat}).undone_by(release_seat{seat}); });
+//   for (const auto& held : g.replies_of<seat_held>()) total += held.price;
+//
 // Events, commands and replies are composed of what is written between the brackets (record.hpp), or given as they are: ask(command).
 #pragma once
 
@@ -76,11 +82,20 @@ struct given {
   /// As `local`, in a time zone that the data name.
   timestamp local_in(const std::string& zone) const { return look_up->local_time(now, zone); }
   std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< the same, as fields have it
+  /// The first reply of this type; null: there is none yet.
   template <record Event>
   const Event* reply() const noexcept {
     for (const auto& r : replies)
       if (const auto* found = r.as<Event>()) return found;
     return nullptr;
+  }
+  /// All replies of this type, in the order of the asks. A partner that returned nothing() without an answer is left out.
+  template <record Event>
+  std::vector<Event> replies_of() const {
+    std::vector<Event> all;
+    for (const auto& r : replies)
+      if (const auto* found = r.as<Event>()) all.push_back(*found);
+    return all;
   }
   /// A declared setting. Throws std::out_of_range / std::bad_variant_access where the declaration lacks it: a bug.
   template <class T>
@@ -168,6 +183,12 @@ class asking {
   }
   operator result<outcome>() && { return std::move(so_far_); }  // NOLINT(google-explicit-constructor): reads as a return value
 
+  /// For ask_all() and ask_each().
+  void add_to(outcome& all) && {
+    for (auto& a : so_far_.asks) all.asks.push_back(std::move(a));
+    for (auto& e : so_far_.if_refused) all.if_refused.push_back(std::move(e));
+  }
+
  private:
   outcome so_far_;
 };
@@ -195,6 +216,26 @@ asking<> ask(From&&... from) {
   outcome o;
   o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}, {}});
   return asking<>(std::move(o));
+}
+
+/// Sends several asks at the same time; each takes a place in its partner's bulkhead. The first refusal refuses the command, and the steps
+/// that the other partners took are undone, in any order.
+template <class First, class... More>
+asking<true, true> ask_all(First first, More... more) {
+  outcome o;
+  std::move(first).add_to(o);
+  (std::move(more).add_to(o), ...);
+  return asking<true, true>(std::move(o));
+}
+
+/// As ask_all(), with one ask for each item: make_ask(item) returns ask(…). Throws std::logic_error if there is no item, since no reply
+/// would ever come: declare the list with .items(1, …), or test for that first.
+template <class Range, class MakeAsk>
+asking<true, true> ask_each(const Range& items, MakeAsk make_ask) {
+  outcome o;
+  for (const auto& item : items) make_ask(item).add_to(o);
+  if (o.asks.empty()) throw std::logic_error("ask_each() was given no item; test for an empty list before asking");
+  return asking<true, true>(std::move(o));
 }
 
 /// Each field that the event has goes into the state; the others stay. Where an event means more than that, or has no field of the state,

@@ -83,13 +83,15 @@ struct finder_declaration {
   std::vector<std::vector<scalar>> arguments_of(const value& row) const;
 };
 
-enum class verb : std::uint8_t { create, patch, replace, remove };
+enum class verb : std::uint8_t { create, patch, replace, remove, action };
 
 /// Which command a verb stands for. `status` narrows a PATCH to a body with that "status".
 struct verb_declaration {
   verb on = verb::create;
   std::string status;
   const record_type* command = nullptr;
+  std::string action{};                                  ///< of verb::action: the end of its path, "refund"
+  std::function<bool(const void* state)> is_possible{};  ///< of verb::action; empty: always
 };
 
 /// What a role may do to the rows of a collection. What no grant says, only a manager may. docs/access.md.
@@ -98,7 +100,7 @@ struct grant_declaration {
   std::optional<std::size_t> own;  ///< position of a field that has to be the person's own; absent: every row
   std::vector<std::string> may;    ///< "read", and as name_of has it
 };
-/// "create", "replace", "change", "remove"; of a PATCH that brings a status, this status.
+/// "create", "replace", "change", "remove"; of a PATCH that brings a status, this status; of an action, its name.
 std::string_view name_of(const verb_declaration& v) noexcept;
 
 /// A collection as HTTP shows it: of an aggregate or of a view.
@@ -136,19 +138,30 @@ struct context_declaration {
   const event_handler* evolver_of(const record_type& event) const noexcept;
   /// nullptr: its deciders do not say that they ask for this.
   const ask_declaration* ask_of(const record_type& command) const noexcept;
+  /// The action that offers this command, if it is not possible in this state; else nullptr.
+  const verb_declaration* impossible_action(const record_type& command, const void* present) const;
   /// Where the receiver of a command lives that is sent to this number; 0: to a new one, or to one that the command's key finds. Nothing:
   /// a new one may live anywhere.
   std::optional<shard_id> shard_for(std::uint64_t id, const value& command, shard_id shards) const;
 };
 
-/// whenever<Event>().tell<Command>(…)
+/// A command that a policy sends.
+struct told_command {
+  value command;
+  std::optional<std::uint64_t> to{};  ///< nothing: to the sender's number, or by the receiver's key
+};
+
+/// whenever<Event>().tell<Command>(…), or .tell_each<Command>(…)
 struct policy_declaration {
   const record_type* event = nullptr;
   const record_type* command = nullptr;
-  std::uint16_t receiver = 0;                                       ///< index of the context that handles `command`
-  std::function<value(const void* event, const event_meta&)> make;  ///< an empty value: nothing to tell
-  /// Empty: to the sender's number, or by the receiver's key.
-  std::function<std::optional<std::uint64_t>(const void* event, const event_meta&)> to;
+  std::uint16_t receiver = 0;  ///< index of the context that handles `command`
+  std::function<std::vector<told_command>(const void* event, const event_meta&)> make;
+  /// The receiver's number. Empty: the sender's number, or the receiver's key.
+  std::function<std::uint64_t(const void* event, const void* command)> to;
+
+  /// What an event of type `event` causes, in order: none, one or several commands.
+  std::vector<told_command> commands_for(const void* recorded, const event_meta& meta) const;
 };
 
 /// A message to a person. Delivered at least once, with a stable id.

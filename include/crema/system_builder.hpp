@@ -174,6 +174,24 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return on(verb::remove, {}, type_of<Command>());
   }
 
+  /// `POST /orders/7/refund`. The body has the command's fields, and may be empty; the answer is the resource. Each resource has a link of
+  /// this name, and grants use the name, too.
+  template <record Command>
+  context_builder& on_action(std::string name) {
+    resource().verbs.push_back({verb::action, {}, &type_of<Command>(), std::move(name)});
+    return *this;
+  }
+  /// … but only while is_possible(const State&). Otherwise the link is left out, and a request with this command is refused: for the
+  /// reason that decide() gives, or else with 409. Policies, asks and timers may send the command in any state.
+  template <record Command, std::predicate<const State&> Test>
+  context_builder& on_action(std::string name, Test is_possible) {
+    on_action<Command>(std::move(name));
+    resource().verbs.back().is_possible = [is_possible](const void* s) -> bool {
+      return std::invoke(is_possible, *static_cast<const State*>(s));
+    };
+    return *this;
+  }
+
   /// Aggregates are found by a text made of the command (a sale: phone and month), not by the sender's number.
   template <record... Command, class Key>
   context_builder& keyed_by(Key key) {
@@ -288,6 +306,23 @@ struct number_as_field {};
 template <class Field>
 inline constexpr number_as_field<Field> number_as{};
 
+/// What may follow tell_each().
+template <record Command>
+class receiver_builder {
+ public:
+  explicit receiver_builder(policy_declaration& policy) : policy_(&policy) {}
+
+  /// Each command goes to the aggregate whose number is this member of the command, or this function of it. By default, it goes to the
+  /// aggregate that its key finds, or to the sender's own number.
+  template <class To>
+  void at(To to) && {
+    policy_->to = [to](const void*, const void* c) { return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Command*>(c))); };
+  }
+
+ private:
+  policy_declaration* policy_;
+};
+
 /// What comes of an event elsewhere. Tests and receivers are members of the event, or functions of it.
 template <record Event>
 class policy_builder {
@@ -317,20 +352,31 @@ class policy_builder {
   /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
   template <record Command, class Make>
   policy_builder& tell(Make make) {
-    const auto make_value = [make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
-      auto c = make(e, m);
-      return c ? value::of(std::move(*c)) : value{};
-    };
-    system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, make_value, {}});  // build() finds the receiver
+    add<Command>([make = only_where_it_applies<Command>(std::move(make))](const void* e, const event_meta& m) {
+      std::vector<told_command> all;
+      if (auto c = make(e, m)) all.push_back({value::of(std::move(*c))});
+      return all;
+    });
     return *this;
   }
   /// The command just told goes to the aggregate of this number; by default to the sender's own, or the one that its key finds.
   template <class To>
   policy_builder& at(To to) {
-    system_->policies.back().to = [to](const void* e, const event_meta&) {
-      return std::optional(static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Event*>(e))));
+    system_->policies.back().to = [to](const void* e, const void*) {
+      return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Event*>(e)));
     };
     return *this;
+  }
+  /// Tells several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
+  /// delivered by itself. Those for one aggregate keep their order.
+  template <record Command, class Make>
+  receiver_builder<Command> tell_each(Make make) {
+    add<Command>([make = only_where_it_applies<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
+      std::vector<told_command> all;
+      for (auto& c : make(e, m).value_or(std::vector<Command>())) all.push_back({value::of(std::move(c))});
+      return all;
+    });
+    return receiver_builder<Command>(system_->policies.back());
   }
   /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
   template <class Make>
@@ -341,6 +387,10 @@ class policy_builder {
   }
 
  private:
+  template <record Command>
+  void add(decltype(policy_declaration::make) make) {
+    system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, std::move(make), {}});  // build() finds the receiver
+  }
   template <class Made, class Make>
   auto only_where_it_applies(Make make) const {
     return [make = std::move(make), applies = applies_](const void* event, const event_meta& m) -> std::optional<Made> {

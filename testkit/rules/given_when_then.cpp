@@ -136,10 +136,9 @@ std::vector<told> told_by(const system_declaration& system, const any_record& ev
   const event_meta meta{id, 1, default_time};
   for (const auto& p : system.policies) {
     if (p.event != &event.type()) continue;
-    const auto command = p.make(event.data(), meta);
-    if (!command) continue;
     const auto& receiver = system.contexts.at(p.receiver);
-    all.push_back({command, p.receiver, p.to ? p.to(event.data(), meta) : std::nullopt, receiver.key_of ? receiver.key_of(command) : ""});
+    for (const auto& [command, to] : p.commands_for(event.data(), meta))
+      all.push_back({command, p.receiver, to, receiver.key_of ? receiver.key_of(command) : std::string()});
   }
   return all;
 }

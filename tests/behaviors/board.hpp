@@ -34,8 +34,8 @@
 #include <crema/placement.hpp>
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
-#include "tests/behaviors/given_when_then.hpp"
 #include "testkit/chance.hpp"
+#include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::testing {
 
@@ -444,12 +444,12 @@ class board {
       const event_meta meta{id, log_.size(), now};
       for (const auto& p : system_.policies) {
         if (p.event != &event.type()) continue;
-        auto command = p.make(event.data(), meta);
-        if (!command) continue;
-        const auto to = p.to ? p.to(event.data(), meta).value_or(id) : id;
-        auto there = address_of(p.receiver, to, command);
-        if (shard_of(p.receiver, to, command) != shard) crossings.insert(command.type().name);
-        caused.messages.push_back({{self, std::move(there), false}, to, std::move(command), compensating, ++serial_, 0});
+        for (auto& [command, number] : p.commands_for(event.data(), meta)) {
+          const auto to = number.value_or(id);
+          auto there = address_of(p.receiver, to, command);
+          if (shard_of(p.receiver, to, command) != shard) crossings.insert(command.type().name);
+          caused.messages.push_back({{self, std::move(there), false}, to, std::move(command), compensating, ++serial_, 0});
+        }
       }
       if (compensating) continue;  // nobody sees or is told of a step that never counted
       caused.shown.emplace_back(event, meta);

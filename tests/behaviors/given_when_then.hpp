@@ -213,11 +213,9 @@ std::vector<told> told_by(const system_declaration& system, const Event& e, std:
   const event_meta meta{id, 1, feb_2021};
   for (const auto& p : system.policies) {
     if (p.event != &type_of<Event>()) continue;
-    auto command = p.make(&e, meta);
-    if (!command) continue;
-    REQUIRE(&command.type() == p.command);
     const auto& receiver = system.contexts.at(p.receiver);
-    all.push_back({command, p.receiver, p.to ? p.to(&e, meta) : std::nullopt, receiver.key_of ? receiver.key_of(command) : std::string()});
+    for (const auto& [command, to] : p.commands_for(&e, meta))
+      all.push_back({command, p.receiver, to, receiver.key_of ? receiver.key_of(command) : std::string()});
   }
   return all;
 }

@@ -92,7 +92,7 @@ TEST_CASE("declaration: a right system is built, with receivers, finders and typ
   CHECK(system.all_types().size() == system.catalog().size());
 
   const poured e{21};
-  const auto told = system.policies[0].make(&e, {});
+  const auto told = system.policies[0].commands_for(&e, {}).at(0).command;
   CHECK(told.as<charge>()->sum == 42);
 }
 
@@ -121,9 +121,9 @@ TEST_CASE("declaration: a policy may stay silent, and may name whom it tells") {
   const auto system = std::move(b).build();
   const auto& p = system.policies.at(0);
   const poured none{0}, some{1};
-  CHECK_FALSE(static_cast<bool>(p.make(&none, {})));
-  CHECK(p.make(&some, {9, 0, {}}).as<charge>()->sum == 9);
-  CHECK(p.to(&some, {}) == 101);
+  CHECK(p.commands_for(&none, {}).empty());
+  CHECK(p.commands_for(&some, {9, 0, {}}).at(0).command.as<charge>()->sum == 9);
+  CHECK(p.commands_for(&some, {}).at(0).to == 101);
 }
 
 TEST_CASE("declaration: a policy makes its command of the event and of its sender's number, and may be for some events only") {
@@ -135,11 +135,24 @@ TEST_CASE("declaration: a policy makes its command of the event and of its sende
   const auto system = std::move(b).build();
   const poured none{0}, some{3};
   const auto& p = system.policies.at(0);
-  CHECK_FALSE(static_cast<bool>(p.make(&none, {9, 0, {}})));
-  CHECK(p.make(&some, {9, 0, {}}).as<charge>()->sum == 9);
-  CHECK(p.to(&some, {}) == 3);
+  CHECK(p.commands_for(&none, {9, 0, {}}).empty());
+  CHECK(p.commands_for(&some, {9, 0, {}}).at(0).command.as<charge>()->sum == 9);
+  CHECK(p.commands_for(&some, {}).at(0).to == 3);
   CHECK(system.notifications.at(0).make(&none, {}).has_value());
   CHECK_FALSE(system.notifications.at(0).make(&some, {}).has_value());
+}
+
+TEST_CASE("declaration: an action needs a name that is free, and a command of its own") {
+  const auto built_with = [](const std::vector<std::string>& names) {
+    system_builder b("teahouse");
+    auto cups = b.context<cup>("cup", "cup", "cups").handles<pour>().records<poured>().on_status<pour>("Full");
+    for (const auto& name : names) cups.on_action<pour>(name);
+    return std::move(b).build();
+  };
+  CHECK_NOTHROW(built_with({"top-up2"}));
+  for (const auto* name : {"", "2go", "top/up", "top\"up"}) CHECK_THROWS_WITH(built_with({name}), Contains("letters, digits and hyphens"));
+  for (const auto* name : {"events", "self", "cup", "read", "Full"}) CHECK_THROWS_WITH(built_with({name}), Contains("rename it"));
+  CHECK_THROWS_WITH(built_with({"fill", "refill"}), Contains("a command of its own"));
 }
 
 TEST_CASE("declaration: a view takes in events and its rows change") {

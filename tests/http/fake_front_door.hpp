@@ -87,7 +87,7 @@ class door final : public shard_door {
     for (auto& t : threads_) t.join();
   }
 
-  const system_declaration& system() const noexcept override { return system_; }
+  const system_declaration& system() const noexcept override { return declared; }
 
   void ask(command_request r, answer_handler on_answer) override {
     if (on_ask) on_ask();
@@ -237,6 +237,7 @@ class door final : public shard_door {
     return id;
   }
 
+  system_declaration declared = make_system();
   mode how = mode::answer;
   std::function<void()> on_ask;                       ///< called first, on the asking thread
   std::function<void(const event_query&)> on_events;  ///< called first, on the reading thread
@@ -294,7 +295,6 @@ class door final : public shard_door {
     return answer;
   }
 
-  system_declaration system_ = make_system();
   mutable std::mutex mutex_;
   std::condition_variable arrived_;
   std::vector<std::thread> threads_;

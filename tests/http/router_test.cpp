@@ -131,6 +131,46 @@ TEST_CASE("router: PATCH chooses the command by status") {
   CHECK(s.run(method::remove, "/cups/1").status == 204);
 }
 
+TEST_CASE("router: an action has a path, and a link while it is possible") {
+  setup s;
+  context_builder<fake::cup>(s.door.declared, 0).on_action<fake::cancel_cup>("cancel", [](const fake::cup& c) {
+    return c.status == fake::cup_status::ordered;
+  });
+  CHECK(json::parse(s.run(method::post, "/cups", order).body)["_links"]["cancel"] == json{{"href", "http://h:1/cups/1/cancel"}});
+
+  SECTION("its body has the command's fields, and its answer is the resource") {
+    const auto r = s.run(method::post, "/cups/1/cancel", R"({"reason":"cold"})");
+    CHECK(r.status == 200);
+    CHECK(r.headers.empty());
+    CHECK(s.door.asked.back().command.as<fake::cancel_cup>()->reason == "cold");
+    CHECK(json::parse(r.body)["status"] == "OrderCanceled");
+    CHECK_FALSE(json::parse(r.body)["_links"].contains("cancel"));
+  }
+  SECTION("it needs no body, but a media type that no form has") {
+    auto form = s.make(method::post, "/cups/1/cancel");
+    form.content_type = "application/x-www-form-urlencoded";
+    CHECK(s.run(form).status == 415);
+    CHECK(s.door.asked.size() == 1);
+    CHECK(s.run(method::post, "/cups/1/cancel").status == 200);
+  }
+  SECTION("what is wrong is refused") {
+    CHECK(json::parse(s.run(method::post, "/cups/1/cancel", R"({"reasen":"cold"})").body)["field"] == "reasen");
+    CHECK(s.run(method::post, "/cups/2/cancel").status == 404);
+    CHECK(s.run(method::post, "/cups/1/refund").status == 404);
+    CHECK(s.run(method::get, "/cups/1/cancel").headers == "Allow: POST, OPTIONS\r\n");
+    auto stale = s.make(method::post, "/cups/1/cancel");
+    stale.if_match = "\"9\"";
+    CHECK(s.run(stale).status == 412);
+  }
+  SECTION("the OpenAPI document has it, apart from the PATCH with the same command") {
+    const auto document = json::parse(s.run(method::get, "/openapi.json").body);
+    const auto& body = document.at("paths").at("/cups/{id}/cancel").at("post").at("requestBody").at("content").at("application/json");
+    CHECK(body.at("schema").at("$ref") == "#/components/schemas/cancel_cupAction");
+    CHECK_FALSE(document["components"]["schemas"].at("cancel_cupAction").contains("required"));
+    CHECK(document["components"]["schemas"].at("cancel_cup").at("required") == json{"status"});
+  }
+}
+
 TEST_CASE("router: methods, and what a resource does not take") {
   setup s;
   s.door.put("010", 1);

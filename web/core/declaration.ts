@@ -27,6 +27,8 @@ export interface Command {
   readonly method: "POST" | "PATCH" | "PUT";
   /** The status that chooses it: a step in the row's life. */
   readonly status?: string;
+  /** Of an action: the end of its path, and the link that a row has while it is possible. */
+  readonly action?: string;
   /** What has to be said besides. */
   readonly fields: readonly FieldType[];
   /** A body that would be taken. */
@@ -44,6 +46,7 @@ export interface Collection {
   readonly fields: readonly FieldType[];
   readonly finders: readonly Finder[];
   readonly commands: readonly Command[];
+  readonly actions: readonly Command[];
   readonly canRemove: boolean;
   /** It is of aggregates: each row has its events and its trace. Others are views. */
   readonly hasHistory: boolean;
@@ -195,12 +198,17 @@ function collectionAt(document: Document, path: string): Collection | undefined 
     const names = (body?.anyOf ?? [body]).map(nameOf);
     return names.flatMap(one => (one && schemas[one] ? [commandOf(one, method, schemas[one], order)] : []));
   };
+  const below = `${path}/{id}/`;
+  const actions = Object.entries(paths)
+    .filter(([other]) => other.startsWith(below))
+    .flatMap(([other, { post }]) => commandsOf("POST", post).map(one => ({ ...one, action: other.slice(below.length) })));
   return {
     name,
     singular,
     fields: order.flatMap(field => (properties[field] ? [fieldOf(field, properties[field], false)] : [])),
     finders: findersOf(document, path),
     commands: [...commandsOf("POST", paths[path]?.post), ...commandsOf("PATCH", patch), ...commandsOf("PUT", put)],
+    actions,
     canRemove: remove !== undefined,
     hasHistory: paths[`${path}/{id}/events`]?.get !== undefined,
   };

@@ -167,3 +167,15 @@ test("what has to be said is sent as it is now, and not as the form has shown it
   assert.deepEqual(bodyOfChange(replace, [edit("maker", "Kim", "Han")], { maker: "Lee" }, {}), { maker: "Han" });
   assert.deepEqual(bodyOfNew(commandNamed("build_oven"), { maker: "Lee" }), { maker: "Lee" });
 });
+
+test("an action is a command with a path of its own, and does not make a row", () => {
+  const post = {
+    requestBody: { content: { "application/json": { schema: { $ref: "#/components/schemas/change_oven" } } } },
+    responses: {},
+  };
+  const paths = { ...ovens.paths, "/ovens/{id}/repair": { post } };
+  const offering = readDeclaration({ ...ovens, paths }).collections.find(({ name }) => name === "ovens");
+  assert.deepEqual(oven?.actions, []);
+  assert.deepEqual(offering?.actions, [{ ...commandNamed("change_oven"), method: "POST", action: "repair" }]);
+  assert.deepEqual(offering?.commands, oven?.commands);
+});

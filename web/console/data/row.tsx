@@ -115,15 +115,38 @@ function CommandOf({ command, path, row, onDone }: CommandProps) {
   );
 }
 
-function Commands({ collection, path, row, onDone }: { collection: Collection } & Omit<CommandProps, "command">) {
-  const commands = collection.commands.filter(
-    ({ method, status }) => method !== "POST" && (status === undefined || status !== row.status),
+function ActionOf({ command, path, onDone }: CommandProps) {
+  const { action = "", fields } = command;
+  const send = (values: Values) => request("POST", `${path}/${action}`, { body: bodyOfNew(command, values) }).then(onDone);
+  if (fields.length === 0)
+    return (
+      <Act onAct={() => send({})} done={say("changed")}>
+        {action}
+      </Act>
+    );
+  return (
+    <details>
+      <summary class="link">{action}</summary>
+      <Form fields={fields.map(field => inputOf(field))} send={action} onSend={send} />
+    </details>
   );
+}
+
+function Commands({ collection, path, row, onDone }: { collection: Collection } & Omit<CommandProps, "command">) {
+  const commands = [
+    ...collection.actions.filter(({ action = "" }) => action in Object(row._links)),
+    ...collection.commands.filter(
+      ({ method, status }) => method !== "POST" && (status === undefined || status !== row.status),
+    ),
+  ];
   const buttons = commands.filter(({ fields }) => fields.length === 0);
   const forms = commands.filter(({ fields }) => fields.length > 0);
   if (commands.length === 0 && !collection.canRemove) return null;
   const remove = () => request("DELETE", path).then(onDone);
-  const control = (command: Command) => <CommandOf key={command.name} {...{ command, path, row, onDone }} />;
+  const control = (command: Command) => {
+    const Control = command.action ? ActionOf : CommandOf;
+    return <Control key={command.name} {...{ command, path, row, onDone }} />;
+  };
   return (
     <section class="card">
       <h2>{say("next")}</h2>
