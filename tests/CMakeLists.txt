@@ -115,11 +115,12 @@ add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_
 
 # The real binary over HTTP, killed and restarted. pytest finds it by CREMA_BIN. name: the folder, "tools" or "tools:hotel".
 # They wait more than they work, so they begin first, beside each other and everything else. A busy machine may take three times as long.
+# One test that takes as long as its whole suite should has hung: it fails with the stacks of all threads, and the others go on.
 function(crema_pytest name expected_s)
   math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
   add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${CMAKE_SOURCE_DIR}/tests/${folder} ${ARGN})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;PYTHONDONTWRITEBYTECODE=1"
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
                        TIMEOUT ${timeout_s} COST ${expected_s})
 endfunction()
 crema_pytest(scripts 60)

@@ -31,7 +31,7 @@ build_packages=(
 # For the browser pages. A nodejs from elsewhere brings its own npm, and refuses Debian's beside it.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
 test_packages=(
-  python3 python3-pytest python3-requests python3-jsonschema python3-yaml python3-aiosmtpd
+  python3 python3-pytest python3-pytest-timeout python3-requests python3-jsonschema python3-yaml python3-aiosmtpd
   siege httpie wrk haproxy nginx sslscan nmap procps openssl git iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
   python3-venv

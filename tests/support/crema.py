@@ -225,11 +225,15 @@ class Node:
         return socket.create_connection((self.host, self.port), timeout=ANSWER_DEADLINE_S)
 
     def lines(self, path, **options):
-        """The lines of a stream, as they come. Ends with the stream; fails when nothing comes in time."""
+        """The lines of a stream, as they come. Ends with the stream; fails when nothing but heartbeats comes in time."""
         with self.request("GET", path, stream=True, **options) as answer:
             assert answer.status_code == 200, answer.text
+            waiting_since = time.monotonic()
             for line in answer.iter_lines(chunk_size=1):
+                assert line or time.monotonic() - waiting_since < 3 * ANSWER_DEADLINE_S, f"{path} sends nothing but heartbeats"
                 yield line.decode()
+                if line:
+                    waiting_since = time.monotonic()
 
 
 SETTABLE_CLOCK = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.clockSettleMs": 0}

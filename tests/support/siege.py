@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+import time
 
 OPTIONS = """\
 verbose = false
@@ -52,23 +53,32 @@ class Siege:
         end = f"-r{repetitions}" if repetitions else f"-t{seconds}S"
         self.line = [shutil.which("siege") or "siege", f"--rc={self.rc}", f"-c{concurrent}", end, "--content-type", "application/json",
                      url if body is None else f"{url} POST {json.dumps(body)}"]
-        self.process = None
+        self.process = self.deadline = None
 
     def start(self):
         home = {**os.environ, "HOME": str(self.directory)}
         self.process = subprocess.Popen(self.line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=home)
+        self.deadline = time.monotonic() + self.seconds + 2 * ANSWER_S
         return self
 
     def running(self):
-        return self.process.poll() is None
+        """Raises SiegeHung instead of being true for ever."""
+        if self.process.poll() is not None:
+            return False
+        if time.monotonic() > self.deadline:
+            self.give_up()
+        return True
+
+    def give_up(self):
+        self.process.kill()
+        raise SiegeHung("siege did not end") from None
 
     def result(self):
         """The final figures: transactions, availability (%), failed_transactions, transaction_rate (1/s), response_time (s) …"""
         try:
             output, _ = self.process.communicate(timeout=self.seconds + 2 * ANSWER_S)
         except subprocess.TimeoutExpired:
-            self.process.kill()
-            raise SiegeHung("siege did not end") from None
+            self.give_up()
         found = re.search(r"\{[^{}]*\"transactions\"[^{}]*\}", output)
         assert found, f"siege said:\n{output}"
         figures = json.loads(found[0])
