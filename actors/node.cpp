@@ -141,8 +141,6 @@ void node::start() {
   given_.time = guarded_.get();
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
   storage::keep_currency(*given_.store, settings_.currency);
-  if (const auto rows = storage::index_new_finders(*given_.store, *given_.system); rows > 0)
-    telemetry::log(telemetry::level::info, "rows were put into the index of finders that are new", {{"rows", std::to_string(rows)}});
   if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)
     telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; 'crema restore' rewrites them",
                    {{"spellings", std::to_string(old)}});
@@ -304,6 +302,7 @@ std::string_view node::history() const noexcept { return shared_ ? std::string_v
 
 json node::health() const {
   auto all = health_report(*shared_, *guarded_, recovered_);
+  add_builds_health(all, readable_builds(*given_.store));
   if (copier_) all["viewCopy"] = copier_->health();
   return all;
 }

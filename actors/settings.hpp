@@ -60,6 +60,7 @@ struct runtime_settings {
   milliseconds clock_jump_min{5000};  ///< a wall clock that moves by more than this has jumped …
   milliseconds clock_settle{10000};   ///< … and is followed once it has stayed there for so long
   std::uint64_t sort_rows_max = 100000;
+  std::uint32_t build_step_size = 1000;  ///< records, rows or index entries that one commit of a build handles
   std::size_t batch_items_max = 4096;
   std::chrono::microseconds batch_wait{0};
   milliseconds linger{5};  ///< how long a step for which nobody waits may wait for company

@@ -8,15 +8,17 @@
 #include <crema/declaration.hpp>
 #include "core/ports/query_port.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/derived_catalog.hpp"
 
 namespace crema::actors {
 
 /// The queries of the front door. Each sees the state as one commit left it, and throws query_refused where that took too long.
+/// A view or a finder that is being built is refused.
 class stored_queries {
  public:
   /// `sort_rows_max`: sorting that would look at more rows is refused.
   stored_queries(const system_declaration& system, const storage::store& store, std::uint64_t sort_rows_max)
-      : system_(system), types_(system.catalog()), store_(store), sort_rows_max_(sort_rows_max) {}
+      : system_(system), types_(system.catalog()), derived_(system), store_(store), sort_rows_max_(sort_rows_max) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   result<page> list(collection_ref from, const page_request& request) const;
@@ -24,6 +26,8 @@ class stored_queries {
                     const page_request& request) const;
   event_page events(const event_query& query) const;
   std::uint64_t next_offset() const;
+  const storage::store& store() const noexcept { return store_; }
+  const storage::derived_catalog& derived() const noexcept { return derived_; }
 
   /// What `read` makes of the state as one commit left it.
   template <class Read>
@@ -39,6 +43,7 @@ class stored_queries {
  private:
   const system_declaration& system_;
   const type_catalog types_;
+  const storage::derived_catalog derived_;
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
 };

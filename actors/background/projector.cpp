@@ -1,13 +1,16 @@
 #include "actors/background/projector.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/tables/build_state.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::actors {
@@ -17,6 +20,7 @@ namespace {
 constexpr std::size_t pending_batches_max = 256;  // more: let go, and read from the journal
 constexpr std::size_t records_per_write = 2000;
 constexpr milliseconds look_at_stall_every{50};
+constexpr milliseconds look_for_built_views_every{20};
 constexpr int rounds_between_writes = 16;            // of a busy journal
 constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the processor's cache while they wait
 
@@ -24,6 +28,7 @@ struct written {};
 struct round_passed {};
 struct read_on {};
 struct look_whether_over {};
+struct look_for_built_views {};
 
 // Another core has made them.
 void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_record>>& records, std::size_t at) {
@@ -58,6 +63,10 @@ class projector : public base_actor {
                     rest();
                   },
                   [this](round_passed) { rest(); }, [this](read_on) { work(); },
+                  [this](look_for_built_views) {
+                    will_look_ = false;
+                    work();
+                  },
                   [this](look_whether_over) {
                     if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms()))
                       return send_after(this, look_at_stall_every, look_whether_over{});
@@ -75,8 +84,11 @@ class projector : public base_actor {
   const char* name() const override { return "crema.projector"; }
 
  private:
+  using view_list = std::vector<const view_declaration*>;
+
   void load() {
-    views_ = std::make_unique<storage::projection>(shared_.system, context_.index, shared_.store, shared_.types);
+    views_ = std::make_unique<storage::projection>(view_list(), shared_.store, shared_.types);
+    awaited_ = storage::views_of(shared_.system, context_.index);
     for (const auto& [sequence, times] : *failures_)
       if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
     views_->on_shown([this](const storage::journal_record& r) {
@@ -84,13 +96,32 @@ class projector : public base_actor {
     });
   }
 
+  void add_built_views() {
+    const auto builds = storage::unfinished_builds(*shared_.store.read());
+    const auto is_unfinished = [&](const view_declaration* v) {
+      const bool needs_finders = std::ranges::count(waiting_for_finders_, v) > 0;
+      return std::ranges::any_of(builds, [&](const auto& b) {
+        return b.of.collection == collection_ref{true, v->index} && (!b.of.finder || needs_finders);
+      });
+    };
+    const auto built = std::stable_partition(awaited_.begin(), awaited_.end(), is_unfinished);
+    if (built != awaited_.end()) {
+      views_->add({built, awaited_.end()});
+      awaited_.erase(built, awaited_.end());
+      read_from_journal();
+    }
+    if (!awaited_.empty() && !std::exchange(will_look_, true)) send_after(this, look_for_built_views_every, look_for_built_views{});
+  }
+
+  void read_from_journal() {
+    pending_.clear();
+    reading_ = true;
+  }
+
   void receive(committed_batch_ptr batch) {
     if (!reading_) {
       pending_.push_back(std::move(batch));
-      if (pending_.size() > pending_batches_max) {
-        pending_.clear();
-        reading_ = true;
-      }
+      if (pending_.size() > pending_batches_max) read_from_journal();
     }
     if (views_) work();
   }
@@ -99,9 +130,14 @@ class projector : public base_actor {
     if (writing_ || stalled()) return;
     try {
       if (!views_) load();
+      if (!awaited_.empty()) add_built_views();
       behind_ = reading_ ? apply_from_journal() : apply_live();
       write();
       if (behind_ && !writing_) send_to(this, read_on{});
+    } catch (const storage::projection::finder_unfinished& e) {
+      waiting_for_finders_.push_back(e.view);
+      views_.reset();  // the others go on from their checkpoints
+      send_to(this, read_on{});
     } catch (const std::exception& e) {
       // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
       telemetry::log(telemetry::level::warn, "a view could not take in an event", {{"context", context_.name}, {"error", e.what()}});
@@ -150,7 +186,7 @@ class projector : public base_actor {
     began_us_ = r->trace.sampled ? shared_.time.steady_us() : 0;
     try {
       views_->apply(r);
-    } catch (const std::exception& e) {
+    } catch (const storage::projection::finder_unfinished&) { throw; } catch (const std::exception& e) {
       if (took_too_long(e)) throw;
       record_shown(*r, true);
       const auto failed_at = views_->failed_at();
@@ -196,6 +232,9 @@ class projector : public base_actor {
   const fence guard_;
   std::shared_ptr<projection_failures> failures_;
   std::unique_ptr<storage::projection> views_;
+  view_list awaited_;              // the context's views that are not in views_
+  view_list waiting_for_finders_;  // their projections search an index that is being built
+  bool will_look_ = false;         // for built views
   std::deque<committed_batch_ptr> pending_;
   bool reading_ = true;  // from the journal, not from pending_
   bool writing_ = false;

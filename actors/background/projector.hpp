@@ -1,5 +1,6 @@
 // Keeps the views of one context up with the journal: committed records come in batches, rows and the new checkpoint go out in one
 // commit. After a start, or when too much has come at once, it reads from the journal itself, so nothing is ever missed.
+// A view that is being built belongs to the builder; it joins the others once it is complete.
 #pragma once
 
 #include <cstdint>

@@ -11,6 +11,7 @@
 #include "actors/supervision/services.hpp"
 #include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -107,7 +108,19 @@ json json_of(const book_declaration& book, const book_sums::summary& s, const st
   return j;
 }
 
+json json_of(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
+
 }  // namespace
+
+std::vector<storage::build_state> readable_builds(const storage::store& of) try {
+  return storage::unfinished_builds(*of.read());
+} catch (const std::exception&) { return {}; }
+
+void add_builds_health(json& components, const std::vector<storage::build_state>& builds) {
+  if (builds.empty()) return;
+  components["builds"] = {{"status", "UP"}};
+  for (const auto& b : builds) components["builds"]["unfinished"].push_back(json_of(b));
+}
 
 json health_report(const services& shared, const guarded_clock& time, bool recovered) {
   const auto usage = shared.store.usage();
@@ -188,6 +201,8 @@ json supervisors_report(const services& shared) {
 
 json contexts_report(const services& shared) {
   json all = json::array();
+  const auto builds = readable_builds(shared.store);
+  const storage::derived_catalog declared(shared.system);
   for (const auto& c : shared.system.contexts) {
     const auto& s = shared.contexts[c.index];
     const auto* state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
@@ -198,6 +213,8 @@ json contexts_report(const services& shared) {
                    {"mailbox", s.mailbox.load()},
                    {"restarts", s.restarts.load()},
                    {"deadLetters", s.dead_letters.load()}});
+    for (const auto& b : builds)
+      if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index) all.back()["builds"].push_back(json_of(b));
   }
   return all;
 }

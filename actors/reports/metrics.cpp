@@ -1,4 +1,5 @@
 // The metrics that are sampled when somebody asks for them. Those that count events are made where these happen.
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -58,6 +59,24 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   for (const auto& b : shared.system.books)
     broken.push_back(shared.metrics.make_gauge("crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes",
                                                {{"book", b.name}}));
+
+  // Builds are planned only at a start.
+  std::vector<std::pair<storage::derived_ref, telemetry::gauge>> progress;
+  for (const auto& b : readable_builds(shared.store))
+    if (b.phase != storage::build_phase::removing)
+      progress.emplace_back(b.of, shared.metrics.make_gauge("crema_build_progress_ratio",
+                                                            "How much of a view or finder is built, from 0 to 1", {{"name", b.name}}));
+  const auto unfinished = shared.metrics.make_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
+  const auto failed = shared.metrics.make_gauge("crema_builds_failed", "Builds of views and finders whose last step failed");
+  samplers.emplace_back([&shared, progress, unfinished, failed] {
+    const auto builds = readable_builds(shared.store);
+    unfinished.set(static_cast<double>(builds.size()));
+    failed.set(static_cast<double>(std::ranges::count(builds, true, &storage::build_state::failed)));
+    for (const auto& [of, ratio] : progress) {
+      const auto b = std::ranges::find(builds, of, &storage::build_state::of);
+      ratio.set(b == builds.end() ? 1 : b->total == 0 ? 0 : static_cast<double>(b->done) / static_cast<double>(b->total));
+    }
+  });
 
   return [&shared, usage, samplers, broken] {
     try {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/guarded_clock.hpp"
@@ -15,6 +16,7 @@
 #include "storage/journal/causal_tree.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/build_state.hpp"
 
 namespace crema::actors {
 
@@ -26,6 +28,10 @@ inline std::string aggregate_name(std::string_view context, std::uint64_t id) {
 }
 
 nlohmann::json health_report(const services& shared, const guarded_clock& time, bool recovered);
+/// The unfinished ones; none where their states cannot be read, which the scrub and each read of a view report.
+std::vector<storage::build_state> readable_builds(const storage::store& of);
+/// Adds the component "builds", if there are any. It is UP: everything else is served meanwhile.
+void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
 nlohmann::json contexts_report(const services& shared);

@@ -63,6 +63,14 @@ std::string words_of_child(const json& child) {
   return words;
 }
 
+// "/mypages: building, 42 % (4200 of 10000)"
+std::string words_of_build(const json& build) {
+  const auto done = number_at(build, "done"), total = number_at(build, "total");
+  const auto words = "/" + text_at(build, "name") + ": " + text_at(build, "state") + ", ";
+  if (total == 0) return words + counted(done, "key examined", "keys examined");
+  return words + std::to_string(100 * done / total) + " % (" + std::to_string(done) + " of " + std::to_string(total) + ")";
+}
+
 bool has_nothing_to_tell(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
 
 std::string kind_of(const std::string& name) { return name.substr(0, name.find_last_not_of("0123456789") + 1); }
@@ -269,8 +277,10 @@ int show_health(const remote& node, bool live) {
   if (state.empty()) node.fail(a);
   node.print(health, [&](const json& document) {
     node.out << state << '\n';
-    for (const auto& [name, c] : member_at(document, "components").items())
+    for (const auto& [name, c] : member_at(document, "components").items()) {
       if (text_at(c, "status") == "DOWN") node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
+      for (const auto& build : array_at(c, "unfinished")) node.out << "  " << one_line(name) << ": " << words_of_build(build) << '\n';
+    }
   });
   return a.status == 200 ? 0 : 1;
 }

@@ -22,6 +22,7 @@
 
 #include <crema/declaration.hpp>
 #include "base/text/text.hpp"
+#include "core/derived_definition.hpp"
 #include "core/json.hpp"
 
 namespace crema::outbound {
@@ -574,7 +575,8 @@ class postgresql_copy final : public view_copy {
         " made_by text NOT NULL, checkpoint bytea, numbers jsonb)");
     server_.query("ALTER TABLE " + copies_ + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
                   " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
-    const auto made_by = definition("");
+    auto made_by = definition("");
+    for (const auto& v : system_.views) made_by += definition_of(v) + '\n';
     const auto found = server_.query(
         "SELECT schema FROM " + copies_ + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {history, made_by});
     if (!found.empty()) {

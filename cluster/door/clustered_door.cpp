@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "actors/reports/reports.hpp"
+
 namespace crema::cluster {
 
 clustered_door::clustered_door(door_parts parts)
@@ -56,6 +58,7 @@ bool clustered_door::live() const noexcept {
 nlohmann::json clustered_door::health() const {
   const auto here = desk_->leader().here;
   auto all = here ? here->health() : nlohmann::json::object();
+  if (!here && !is_elsewhere()) actors::add_builds_health(all, actors::readable_builds(parts_.queries.store()));
   all["cluster"] = parts_.host.status();
   return all;
 }

@@ -88,7 +88,9 @@ class clustered_door final : public shard_door {
   other_nodes* others() const noexcept override { return requests_.get(); }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.host.await_linearizable(std::move(go)); }
   std::int64_t lag_ms() const noexcept override { return parts_.host.lag_ms(); }
-  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return parts_.queries.get(from, id); }
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override {
+    return is_elsewhere() ? parts_.reader->get(from, id) : parts_.queries.get(from, id);
+  }
   bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept override { return is_elsewhere(); }
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override { parts_.reader->fetch(from, id, std::move(done)); }
   result<page> list(collection_ref from, const page_request& request) const override {

@@ -94,7 +94,7 @@ void put_rejection(std::string& out, const rejection& why) {
 rejection read_rejection(wire::reader& in) {
   rejection why;
   why.kind = static_cast<rejection_kind>(in.byte());
-  if (why.kind > rejection_kind::internal) throw decode_error("an answer refuses for a reason that there is not");
+  if (why.kind > rejection_kind::building) throw decode_error("an answer refuses for a reason that there is not");
   decoder{in}(why.detail, why.field, why.retry_after_ms);
   return why;
 }

@@ -36,7 +36,8 @@ enum class question : std::uint8_t {
   page,         ///< of a collection or a finder
   old_numbers,  ///< storage/tables/homes.hpp
   copy,         ///< of all, for a backup: is it made?
-  piece         ///< of that copy
+  piece,        ///< of that copy
+  view_row      ///< as `value`, if the view is complete
 };
 
 enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
@@ -120,7 +121,7 @@ class shard_server {
     replica_.await_linearizable([this, what, asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
       if (why)
         done(std::move(*why));
-      else if (what == question::value || what == question::references)
+      else if (what == question::value || what == question::view_row || what == question::references)
         done(answer(asked));
       else
         post([this, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
@@ -128,6 +129,8 @@ class shard_server {
         });
     });
   }
+
+  const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
 
   /// Removes copies that nobody fetches any more.
   void tick() {
@@ -173,6 +176,7 @@ class shard_server {
           const auto found = now.get(table, in.rest());
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
+      case question::view_row: return view_row_of(in);
       case question::references: return queries_.query([&](const storage::snapshot& now) { return references_of(replica_.system, now); });
       case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
       case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
@@ -185,7 +189,21 @@ class shard_server {
     throw decode_error("a node asks a question that there is not");
   }
 
+  // The asking node may be of another version. Then its view or finder is not the one here, even under the same number.
+  bool is_declared_alike(wire::reader& in) const { return queries_.derived().has(in.varint()); }
+
+  result<std::string> view_row_of(wire::reader& in) const {
+    if (!is_declared_alike(in)) return storage::declared_otherwise();
+    const collection_ref view{true, static_cast<std::uint16_t>(in.varint())};
+    return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
+      if (auto why = queries_.derived().refusal(now, view)) return std::move(*why);
+      const auto found = now.get(storage::table::views, storage::row_key(view, in.varint()));
+      return found ? std::string(1, '\1').append(*found) : std::string();
+    });
+  }
+
   result<std::string> page_of(wire::reader& in) const {
+    if (!is_declared_alike(in)) return storage::declared_otherwise();
     const auto wanted = read_page_query(in, replica_.system);
     const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
                                                 : queries_.list(wanted.from, wanted.request);
@@ -308,7 +326,8 @@ class shard_calls {
       lock.unlock();
       return done(no_replica_answers());
     }
-    const bool is_for_row = static_cast<question>(asked.front()) == question::value && to != parts_.node;
+    const auto what = static_cast<question>(asked.front());
+    const bool is_for_row = (what == question::value || what == question::view_row) && to != parts_.node;
     const bool is_held = is_for_row && waiting_.find(last_for_row_) != nullptr;
     const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, is_held ? std::string() : to});
     if (is_held) return held_.push_back(number);
@@ -502,6 +521,10 @@ class remote_snapshot final : public storage::snapshot {
   mutable std::deque<std::string> values_;  // which get() has given views of
 };
 
+std::optional<stored_row> row_in(std::string_view answer, const record_type& type, std::uint64_t id) {
+  return answer.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1)));
+}
+
 // `read` makes a T of an answer, or throws decode_error.
 template <class T, class Read>
 result<T> decoded(const result<std::string>& answer, Read read) try {
@@ -519,14 +542,20 @@ shard_reader::shard_reader(parts p)
 
 shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
 
+std::string shard_reader::row_question(collection_ref from, std::uint64_t id) const {
+  if (from.view) return encode(question::view_row, server_->derived().fingerprint_of(from), from.index, id);
+  return encode(question::value, storage::table::state).append(storage::row_key(from, id));
+}
+
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   const auto& type = *resource_of(parts_.replica.system, from).row;
-  calls_->call(encode(question::value, storage::table_of(from)).append(storage::row_key(from, id)),
-               [&type, id, done = std::move(done)](const result<std::string>& answer) {
-                 done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) {
-                   return bytes.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, bytes.substr(1)));
-                 }));
-               });
+  calls_->call(row_question(from, id), [&type, id, done = std::move(done)](const result<std::string>& answer) {
+    done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) { return row_in(bytes, type, id); }));
+  });
+}
+
+std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {
+  return row_in(calls_->call(row_question(from, id)), *resource_of(parts_.replica.system, from).row, id);
 }
 
 void shard_reader::fetch_references(std::function<void(result<actors::reference_data::tables>)> done) {
@@ -545,7 +574,7 @@ void shard_reader::fetch_references(std::function<void(result<actors::reference_
 }
 
 result<page> shard_reader::ask_for(const page_query& wanted) const try {
-  auto asked = encode(question::page);
+  auto asked = encode(question::page, server_->derived().fingerprint_of(wanted.from, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
   const auto answer = calls_->call(std::move(asked));
   wire::reader in(answer);

@@ -58,6 +58,7 @@ class shard_reader final : public storage::store {
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
   void fetch_references(std::function<void(result<actors::reference_data::tables>)> done);
 
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   result<page> ask_for(const page_query& wanted) const;
   /// As storage::homes::list_old() has them.
   std::string old_numbers() const;
@@ -81,6 +82,7 @@ class shard_reader final : public storage::store {
   void stop();
 
  private:
+  std::string row_question(collection_ref from, std::uint64_t id) const;
   void fetch_copy(const std::filesystem::path& file, const std::stop_token& stop) const;
 
   const parts parts_;

@@ -13,9 +13,9 @@ namespace {
 // Those of each shard by itself, and no amounts.
 constexpr std::array<std::string_view, 5> names_of_limits{"limits", "pendingSeconds", "intensity", "periodMs", "backoffMs"};
 
-// Of contexts and supervisors, of circuits, and of books. 0: all is well, or it is no state.
+// Of contexts and supervisors, of circuits, books and builds. 0: all is well, or it is no state.
 int severity_of(const nlohmann::json& state) {
-  if (state == "stopped" || state == "OPEN" || state == "broken") return 2;
+  if (state == "stopped" || state == "OPEN" || state == "broken" || state == "failed") return 2;
   return state == "starting" || state == "restarting" || state == "HALF_OPEN" || state == "pending" ? 1 : 0;
 }
 

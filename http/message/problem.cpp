@@ -92,6 +92,10 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Wait as long as Retry-After says, and repeat. Operators: /actuator/circuitbreakers."},
     {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. Steps that were taken for the request are undone.",
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
+    {being_built, "being-built", 503, "Being built",
+     "The view or finder is new or has changed, and is being built from the stored data. It gives no answer until it is complete. The "
+     "detail has the progress.",
+     "Wait as long as Retry-After says, and repeat. Operators: `crema health` lists the builds; docs/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
      "No answer came within the time limit. The request may have been carried out or not.",
      "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first.",
@@ -133,6 +137,7 @@ problem_code code_of(const rejection& why) {
     case rejection_kind::timed_out: return problem_code::timed_out;
     case rejection_kind::failed: return problem_code::partner_failed;
     case rejection_kind::outcome_unknown: return problem_code::outcome_unknown;
+    case rejection_kind::building: return problem_code::being_built;
     case rejection_kind::internal: break;
   }
   return problem_code::internal;

@@ -42,6 +42,7 @@ enum class problem_code : std::uint8_t {
   not_implemented,
   overloaded,
   stopped,
+  being_built,
   outcome_unknown,
   partly_done,
   issuer_away,

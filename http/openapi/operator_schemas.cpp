@@ -42,6 +42,7 @@ json health_schema() {
       {"notifications", object({status, {{"failingReceivers", "waitingForThem"}, number}})},
       {"clock", object({status, {"jumps", number}},
                        {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffMs", "recordsAheadMs"}, number}})},
+      {"builds", object({status, {"unfinished", several("build")}})},
       {"viewCopy", object({status, {"connected", yes_or_no}}, {{"behind", number}})},
       {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
       {"security", object({status, {"insecure", yes_or_no}})},
@@ -69,7 +70,9 @@ void add_supervision_schemas(json& all) {
 void add_context_schemas(json& all) {
   all["context"] = object({{"name", text},
                            {"state", one_of({"running", "starting", "stopped"})},
-                           {{"awake", "outbox", "mailbox", "restarts", "deadLetters"}, number}});
+                           {{"awake", "outbox", "mailbox", "restarts", "deadLetters"}, number}},
+                          {{"builds", several("build")}});
+  all["build"] = object({{"name", text}, {"state", one_of({"clearing", "building", "removing", "failed"})}, {{"done", "total"}, number}});
   all["contextState"] = object({{"name", text}, {"state", one_of({"running", "stopped"})}});
   const members window{{"calls", "failed", "slow"}, number};
   all["circuitBreaker"] =

@@ -252,6 +252,7 @@ struct view_declaration {
   std::uint16_t context = 0;  ///< whose projector builds it
   resource_declaration resource;
   std::vector<projection_declaration> projections;
+  std::uint32_t version = 1;  ///< of the projections' logic: see view_builder::version
 
   const projection_declaration* projection_of(const record_type& event) const noexcept;
 };

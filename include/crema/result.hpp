@@ -23,11 +23,12 @@ enum class rejection_kind : std::uint8_t {
   failed,           ///< 500 a partner or a handler failed
   outcome_unknown,  ///< 503 it may have been carried out, or not; another attempt may tell
   internal,         ///< 500 the same, and it takes an operator to tell
+  building,         ///< 503 the view or finder that is read is still being built
 };
 
 constexpr std::string_view name_of(rejection_kind k) noexcept {
-  constexpr std::string_view names[] = {"malformed", "invalid",   "not found", "conflict",        "stale",   "overloaded",
-                                        "stopped",   "timed out", "failed",    "outcome unknown", "internal"};
+  constexpr std::string_view names[] = {"malformed", "invalid",   "not found", "conflict",        "stale",    "overloaded",
+                                        "stopped",   "timed out", "failed",    "outcome unknown", "internal", "building"};
   return names[static_cast<std::size_t>(k)];
 }
 

@@ -292,6 +292,12 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
                                   }});
     return *this;
   }
+  /// Raise it (from 1) when a projection computes something else than before: the view is then rebuilt from the journal.
+  /// A new view, a change of the row's fields and a change of the events that it takes need no new version.
+  view_builder& version(std::uint32_t of_logic) {
+    self().version = of_logic;
+    return *this;
+  }
   resource_declaration& resource() { return self().resource; }
 
  private:

@@ -233,6 +233,7 @@ class journal_writer::batch {
     for (const auto& [collection, more] : step.row_delta) rows_added_[collection] += more;
     forgotten_.insert(forgotten_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
     for (const auto& [k, v] : step.meta) v.empty() ? erase(table::meta, k) : put(table::meta, k, v);
+    if (step.before_commit) last_.push_back(&step);
   }
 
   void commit() {
@@ -246,6 +247,7 @@ class journal_writer::batch {
       if (const auto entry = tx_->get(table::idempotency, key);
           entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
         tx_->erase(table::idempotency, key);
+    for (const auto* const step : last_) step->before_commit(*tx_);
     tx_->commit();
   }
 
@@ -328,6 +330,7 @@ class journal_writer::batch {
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_ref, std::int64_t> rows_added_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
+  std::vector<const commit_item*> last_;                          // those with before_commit
   bool has_records_ = false;
 };
 

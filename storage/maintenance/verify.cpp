@@ -406,7 +406,8 @@ verify_report verify(const store& s, const system_declaration& system, const pro
   check_format(*now, system);
   const auto types = system.catalog();
   derived_totals totals;
-  const verify_scope in{*now, system, types, partitions, report, totals};
+  verify_scope in{*now, system, types, partitions, report, totals};
+  in.guarded([&] { look_at_builds(in); });
   if (being_made(*now) == making::views)
     in.fault("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'.");
   check_every_value(in);

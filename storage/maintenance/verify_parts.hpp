@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/tables/derived_catalog.hpp"
 
 namespace crema::storage {
 
@@ -24,7 +26,23 @@ struct verify_scope {
   std::uint16_t partitions;
   verify_report& report;
   derived_totals& totals;
+  /// Of views and finders. What an earlier declaration made counts as `clearing`: it is not compared.
+  std::map<derived_ref, build_state> builds{};
 
+  /// Nothing: the data have never had it.
+  std::optional<build_phase> phase_of(const derived_ref& what) const {
+    const auto at = builds.find(what);
+    return at == builds.end() ? std::nullopt : std::optional(at->second.phase);
+  }
+  bool is_obsolete(const derived_ref& what) const {
+    return phase_of(what) == build_phase::clearing || phase_of(what) == build_phase::removing;
+  }
+  /// Whether the finder's index must have the entries of this row by now.
+  bool is_indexed(const derived_ref& finder, std::uint64_t id) const {
+    if (phase_of(finder) != build_phase::filling) return phase_of(finder) == build_phase::complete;
+    const auto& b = builds.at(finder);
+    return !b.next.empty() && (id < tail_number(b.next) || id > b.last_id);
+  }
   /// "order/12".
   std::string name_of(std::uint16_t context, std::uint64_t id) const { return context_name(system, context) + "/" + std::to_string(id); }
   void fault(std::string text) const {
@@ -59,6 +77,9 @@ class rows_check {
 };
 std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max);
 std::unique_ptr<rows_check> make_view_check(const verify_scope& in);
+
+/// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
+void look_at_builds(verify_scope& in);
 
 /// Rows, index entries and keys that no record accounts for, and the counts of rows. After both of them.
 void check_totals(const verify_scope& in);

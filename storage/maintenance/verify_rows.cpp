@@ -196,9 +196,10 @@ class aggregates_check final : public rows_check {
   void compare_indexes(const context_declaration& context, const name& who, const aggregate& a, const value& state, bool in_collection) {
     if (in_collection) {
       for (const auto& key : index_keys({false, who.first}, *context.resource, who.second, state)) {
-        const auto finder = owner_of(key).finder;
+        const auto owner = owner_of(key);
+        const auto finder = owner.finder;
         const bool is_there = in_.now.get(table::index, key).has_value();
-        if (!is_there && finder >= finders_indexed(in_.now, *context.resource)) continue;  // it is made at the next start
+        if (in_.is_obsolete(finder_of(owner)) || (!is_there && !in_.is_indexed(finder_of(owner), who.second))) continue;
         ++in_.totals.index_entries;
         if (!is_there)
           in_.fault(in_.name_of(who.first, who.second) + " is missing from the index of '" + context.resource->finders[finder].name + "'.");
@@ -221,18 +222,14 @@ class aggregates_check final : public rows_check {
 
 constexpr std::size_t records_per_write = 5000;
 
-// Where the context's projector stands; whatever comes later is not in its rows yet.
-std::uint64_t position_of(const snapshot& s, std::uint16_t context) {
-  const auto bytes = s.get(table::meta, checkpoint_key(context));
+// Whatever comes later is not in the view's rows yet.
+std::uint64_t position_of(const snapshot& s, const view_declaration& view) {
+  const auto bytes = s.get(table::meta, checkpoint_key(view.index));
   return bytes ? wire::reader(*bytes).varint() : 0;
 }
 
-bool concerns(const system_declaration& system, std::uint16_t context, const journal_record& r) {
-  for (const auto& v : system.views)
-    if (v.context == context)
-      for (const auto& e : r.events)
-        if (v.projection_of(e.type()) != nullptr) return true;
-  return false;
+bool concerns(const view_declaration& view, const journal_record& r) {
+  return std::ranges::any_of(r.events, [&](const value& e) { return view.projection_of(e.type()) != nullptr; });
 }
 
 using maybe_bytes = std::optional<std::string_view>;
@@ -275,57 +272,54 @@ class view_check final : public rows_check {
       tx->commit();
     }
     writer_ = std::make_unique<journal_writer>(*scratch_, in.system.contexts.size());
-    for (const auto& c : in.system.contexts) {
-      const bool has_views =
-          std::any_of(in.system.views.begin(), in.system.views.end(), [&](const auto& v) { return v.context == c.index; });
-      if (has_views)
+    for (const auto& v : in.system.views)
+      if (const derived_ref view{{true, v.index}}; in.phase_of(view) && !in.is_obsolete(view))
         in.guarded([&] {
-          contexts_.push_back(
-              {c.index, position_of(in.now, c.index), std::make_unique<projection>(in.system, c.index, *scratch_, in.types)});
+          views_.push_back({&v, position_of(in.now, v), std::make_unique<projection>(std::vector{&v}, *scratch_, in.types)});
         });
-    }
   }
 
   void take(const std::shared_ptr<const journal_record>& r) override {
-    for (auto& c : contexts_) {
-      if (r->sequence >= c.position) {
-        if (concerns(in_.system, c.index, *r)) ++in_.report.view_records_behind;
+    bool is_behind = false;
+    for (auto& v : views_) {
+      if (r->sequence >= v.position) {
+        is_behind = is_behind || concerns(*v.declared, *r);
         continue;
       }
-      if (!c.views) continue;
+      if (!v.made) continue;
       try {
-        c.views->apply(r);
+        v.made->apply(r);
       } catch (const std::exception& e) {
-        in_.fault("The views of '" + in_.system.contexts[c.index].name + "' cannot take in " + place_of(*r) +
-                  " and were not compared: " + e.what() + ".");
-        c.views.reset();
+        in_.fault("The view '" + v.declared->name + "' cannot take in " + place_of(*r) + " and was not compared: " + e.what() + ".");
+        v.made.reset();
       }
     }
+    if (is_behind) ++in_.report.view_records_behind;
     if (++unwritten_ == records_per_write) write_down();
   }
 
   bool finish() override {
     write_down();
-    for (const auto& v : in_.system.views)
-      if (is_compared(v)) in_.guarded([&] { compare(v); });
+    for (const auto& v : views_)
+      if (v.made) in_.guarded([&] { compare(*v.declared); });
     in_.guarded([&] { in_.totals.index_entries += compare_index(); });
     return false;
   }
 
  private:
-  struct one_context {
-    std::uint16_t index;
-    std::uint64_t position;             // records from here on are not in its rows yet
-    std::unique_ptr<projection> views;  // empty: it could not take in a record, so there is nothing to compare
+  struct one_view {
+    const view_declaration* declared;
+    std::uint64_t position;            // records from here on are not in its rows yet
+    std::unique_ptr<projection> made;  // empty: it could not take in a record, so there is nothing to compare
   };
 
   void write_down() {
     unwritten_ = 0;
     // All let go of what they read before anything is written: of a table that is being read, the store in memory makes a copy.
     std::vector<commit_item> items;
-    for (auto& c : contexts_)
-      if (c.views)
-        if (auto item = c.views->take()) items.push_back(std::move(*item));
+    for (auto& v : views_)
+      if (v.made)
+        if (auto item = v.made->take()) items.push_back(std::move(*item));
     writer_->write(items);
   }
 
@@ -344,43 +338,44 @@ class view_check final : public rows_check {
         in_.fault("The number '" + key + "' of view '" + view.name + "' is not what the journal leads to.");
   }
 
-  // Returns how many entries the views have.
+  // Returns how many entries the views have, and the obsolete finders of contexts.
   std::uint64_t compare_index() {
     std::uint64_t entries = 0;
     const auto made = scratch_->read();
-    const auto of = [&](const index_owner& owner, std::string_view key) {
-      return "The view row " + in_.system.views[owner.index].name + "/" + std::to_string(tail_number(key));
+    const auto of = [&](const view_declaration& view, std::string_view key) {
+      return "The view row " + view.name + "/" + std::to_string(tail_number(key));
     };
     const auto kept = in_.now.open(table::index);
     for (bool there = kept->seek({}); there; there = kept->next()) {
       const auto owner = owner_of(kept->key());
+      if (owner.kind == 's' && in_.is_obsolete(finder_of(owner))) ++entries;
       if (owner.kind != 'v') continue;
       ++entries;
-      if (owner.index >= in_.system.views.size()) {
+      if (!in_.phase_of({{true, owner.index}}))
         in_.fault("A finder's index has an entry of a view that the system does not have.");
-        continue;
-      }
-      if (is_compared(in_.system.views[owner.index]) && !made->get(table::index, kept->key()))
-        in_.fault(of(owner, kept->key()) + " is in a finder's index where it does not belong.");
+      else if (const auto* const view = compared(owner); view != nullptr && !made->get(table::index, kept->key()))
+        in_.fault(of(*view, kept->key()) + " is in a finder's index where it does not belong.");
     }
     const auto expected = made->open(table::index);
     for (bool there = expected->seek({}); there; there = expected->next()) {
       const auto owner = owner_of(expected->key());
-      const auto& view = in_.system.views[owner.index];
-      if (is_compared(view) && !in_.now.get(table::index, expected->key()) && owner.finder < finders_indexed(in_.now, view.resource))
-        in_.fault(of(owner, expected->key()) + " is missing from one of its finders' indexes.");
+      const auto* const view = compared(owner);
+      if (view != nullptr && in_.is_indexed(finder_of(owner), tail_number(expected->key())) && !in_.now.get(table::index, expected->key()))
+        in_.fault(of(*view, expected->key()) + " is missing from one of its finders' indexes.");
     }
     return entries;
   }
 
-  bool is_compared(const view_declaration& view) const {
-    return std::any_of(contexts_.begin(), contexts_.end(), [&](const auto& c) { return c.index == view.context && c.views != nullptr; });
+  // The view, if the entries of this finder are compared.
+  const view_declaration* compared(const index_owner& owner) const {
+    const auto at = std::ranges::find_if(views_, [&](const auto& v) { return v.declared->index == owner.index && v.made; });
+    return at == views_.end() || in_.is_obsolete(finder_of(owner)) ? nullptr : at->declared;
   }
 
   const verify_scope& in_;
   std::unique_ptr<store> scratch_;
   std::unique_ptr<journal_writer> writer_;
-  std::vector<one_context> contexts_;
+  std::vector<one_view> views_;
   std::size_t unwritten_ = 0;
 };
 
@@ -409,7 +404,7 @@ void name_strange_index_entries(const verify_scope& in) {
   const auto at = in.now.open(table::index);
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto owner = owner_of(at->key());
-    if (owner.kind != 's') continue;
+    if (owner.kind != 's' || in.is_obsolete(finder_of(owner))) continue;
     if (owner.index >= in.system.contexts.size() || !in.system.contexts[owner.index].resource) {
       in.fault("A finder's index has an entry of a context that the system does not have.");
       continue;
@@ -441,6 +436,26 @@ std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::s
 }
 
 std::unique_ptr<rows_check> make_view_check(const verify_scope& in) { return std::make_unique<view_check>(in); }
+
+void look_at_builds(verify_scope& in) {
+  const derived_catalog catalog(in.system);
+  const auto note = [&](const std::string& name, const std::string& what) { in.report.notes.push_back("/" + name + " " + what); };
+  for (auto& state : read_build_states(in.now)) {
+    const auto* const declared = catalog.find(state.of);
+    if (declared == nullptr) {
+      note(state.name, "is no longer declared; a node deletes what is left of it");
+      state.phase = build_phase::removing;
+    } else if (declared->complete.fingerprint != state.fingerprint) {
+      note(declared->complete.name, "has changed and was not compared; a node rebuilds it");
+      state.phase = build_phase::clearing;
+    } else if (state.phase != build_phase::complete) {
+      note(state.name, "is being built, and a node goes on with it: " + state.progress());
+    }
+    in.builds.emplace(state.of, std::move(state));
+  }
+  for (const auto& [what, declared] : catalog.entries())
+    if (!in.builds.contains(what)) note(declared.complete.name, "is new; a node builds it");
+}
 
 void check_totals(const verify_scope& in) {
   const auto& totals = in.totals;

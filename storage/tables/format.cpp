@@ -6,6 +6,7 @@
 
 #include "base/text/text.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -27,59 +28,6 @@ std::string describe(const record_type& type) {
   return text;
 }
 
-struct collection {
-  collection_ref where;
-  const resource_declaration& resource;
-};
-
-std::vector<collection> collections_of(const system_declaration& system) {
-  std::vector<collection> all;
-  for (const auto& c : system.contexts)
-    if (c.resource) all.push_back({{false, c.index}, *c.resource});
-  for (const auto& v : system.views) all.push_back({{true, v.index}, v.resource});
-  return all;
-}
-
-// FROZEN.
-std::string note_key(const resource_declaration& r) { return r.collection + "/search"; }
-
-// One line a finder: "findByStatus status PaymentApproved Receipted Made". FROZEN.
-std::string describe(const resource_declaration& r) {
-  std::string text;
-  for (const auto& f : r.finders) {
-    text += f.name;
-    for (std::size_t i = 0; i < f.fields.size(); ++i) text.append(" ").append(f.path(*r.row, i));
-    for (const auto literal : f.among) text.append(" ").append(r.row->fields[f.fields.front()].literals[static_cast<std::size_t>(literal)]);
-    text += f.up_to ? " up to\n" : "\n";
-  }
-  return text;
-}
-
-// Entries of the finders from `first` on, for the rows behind `from`, which moves on. False: there were none.
-bool index_some(store& s, const collection& c, std::size_t first, std::string& from, std::uint64_t& rows) {
-  constexpr std::size_t chunk = 5000;  // rows in one transaction
-  std::vector<std::string> keys;
-  std::size_t seen = 0;
-  {
-    const auto now = s.read();
-    const auto at = now->open(table_of(c.where));
-    const auto prefix = collection_prefix(c.where);
-    for (bool there = at->seek(from); there && at->key().starts_with(prefix) && seen < chunk; there = at->next(), ++seen) {
-      const auto id = tail_number(at->key());
-      for (auto& k : index_keys(c.where, c.resource, id, decode_row(*c.resource.row, id, at->value()).row))
-        if (owner_of(k).finder >= first) keys.push_back(std::move(k));
-      from = std::string(at->key()) + '\0';
-    }
-  }
-  if (seen == 0) return false;
-  rows += seen;
-  std::sort(keys.begin(), keys.end());
-  const auto tx = s.write();
-  for (const auto& k : keys) tx->put(table::index, k, {});
-  tx->commit();
-  return true;
-}
-
 // Refuses a list of fields or finders that would misread what is on disk. True: it is noted as it is.
 bool require_prefix(const snapshot& s, std::string_view key, const std::string& present, const std::string& what, std::string_view of) {
   const auto stored = s.get(table::schemas, key);
@@ -90,17 +38,6 @@ bool require_prefix(const snapshot& s, std::string_view key, const std::string& 
 }
 
 bool check_type(const snapshot& s, const record_type& type) { return require_prefix(s, type.name, describe(type), "fields", type.name); }
-
-// Refuses data that know a finder that this system does not have, or has elsewhere: its entries would go stale.
-void check_finders(const snapshot& s, const system_declaration& system) {
-  for (const auto& c : collections_of(system))
-    require_prefix(s, note_key(c.resource), describe(c.resource), "finders", c.resource.collection);
-}
-
-// For data without rows, or of which all is being made.
-void note_all_finders(transaction& tx, const system_declaration& system) {
-  for (const auto& c : collections_of(system)) tx.put(table::schemas, note_key(c.resource), describe(c.resource));
-}
 
 void check_version_and_system(const snapshot& s, const system_declaration& system) {
   const auto version = read_number(s, table::meta, "format").value_or(0);
@@ -130,7 +67,6 @@ void put_beginnings(transaction& tx, const system_declaration& system, std::uint
   tx.put(table::meta, "system", system.name);
   tx.put(table::meta, "partitions", number_key(partitions));
   tx.put(table::meta, "history", to_hex(number_key(new_history)));
-  note_all_finders(tx, system);
   put_shard_place(tx, in);
 }
 
@@ -170,6 +106,7 @@ void prepare_to_restore(store& s, const system_declaration& system, std::uint16_
   put_beginnings(*tx, system, partitions, new_history, in);
   tx->put(table::meta, making_key, making_restored);
   put_types(*tx, system);
+  plan_builds(*tx, system);
   tx->commit();
 }
 
@@ -228,7 +165,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
     put_beginnings(*tx, system, partitions, new_history, in);
   }
   put_types(*tx, system);
-  check_finders(*tx, system);
+  plan_builds(*tx, system);
   tx->commit();
 }
 
@@ -237,7 +174,6 @@ void check_format(const snapshot& s, const system_declaration& system) {
   check_version_and_system(s, system);
   refuse_unfinished_restore(s);
   for (const auto* type : system.all_types()) (void)check_type(s, *type);
-  check_finders(s, system);
 }
 
 std::uint16_t partitions_of(const store& s) {
@@ -252,28 +188,6 @@ std::string history_of(const store& s) {
   auto id = find_history(s);
   if (!id) refuse_format("this data does not name its history, so it is not whole; restore it from a backup");
   return *std::move(id);
-}
-
-std::size_t finders_indexed(const snapshot& s, const resource_declaration& resource) {
-  const auto stored = s.get(table::schemas, note_key(resource));
-  return stored ? static_cast<std::size_t>(std::count(stored->begin(), stored->end(), '\n')) : 0;
-}
-
-std::uint64_t index_new_finders(store& s, const system_declaration& system) {
-  std::uint64_t rows = 0;
-  bool is_new = false;
-  for (const auto& c : collections_of(system)) {
-    const auto known = finders_indexed(*s.read(), c.resource);
-    if (known == c.resource.finders.size()) continue;
-    is_new = true;
-    for (auto from = collection_prefix(c.where); index_some(s, c, known, from, rows);) {}
-  }
-  if (is_new) {
-    const auto tx = s.write();
-    note_all_finders(*tx, system);
-    tx->commit();
-  }
-  return rows;
 }
 
 }  // namespace crema::storage

@@ -1,5 +1,4 @@
-// What a data directory says of itself: format version, system, partitions, history, the field lists it was written with, and
-// which finders its index has.
+// What a data directory says of itself: format version, system, partitions, history, and the field lists it was written with.
 #pragma once
 
 #include <cstddef>
@@ -62,14 +61,5 @@ std::uint16_t partitions_of(const store& s);
 std::string history_of(const store& s);
 /// The same, or nothing: where no node has ever worked on the data.
 std::optional<std::string> find_history(const store& s);
-
-// A finder answers from index entries, which are written with each row: of rows that an earlier crema wrote it has none. Which finders are
-// indexed is noted in `schemas`, under "drinks/search": one line a finder, append only as their positions are.
-
-/// How many of a collection's finders, from the first, have all their entries. 0 where data are so old that it is not noted.
-std::size_t finders_indexed(const snapshot& s, const resource_declaration& resource);
-
-/// Writes what is missing. Nothing else may write meanwhile. Begins anew after a crash. Returns how many rows were looked at.
-std::uint64_t index_new_finders(store& s, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -270,7 +270,7 @@ std::string_view chain_key() noexcept { return "chain"; }
 std::string allocated_before_key(std::uint16_t context) { return meta_key("dealtBefore", context); }
 std::string row_count_key(collection_ref c) { return meta_key(c.view ? "rows/view" : "rows/state", c.index); }
 std::string view_number_key(std::uint16_t view) { return meta_key("viewnumber", view); }
-std::string checkpoint_key(std::uint16_t context) { return meta_key("checkpoint", context); }
+std::string checkpoint_key(std::uint16_t view) { return meta_key("checkpoint", view); }
 
 std::string arrivals_key(shard_id from, std::uint16_t context) { return meta_key(meta_key("arrived", from), context); }
 std::string arrivals_value(const message_id& last) { return number_key(last.sequence) + number_key(last.index); }

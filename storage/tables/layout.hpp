@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -86,9 +87,9 @@ std::string_view chain_key() noexcept;           ///< where the chain of the jou
 std::string counter_key(std::uint16_t context);  ///< highest number allocated → number_key
 /// The highest number that was allocated when the data were in another number of shards → number_key.
 std::string allocated_before_key(std::uint16_t context);
-std::string row_count_key(collection_ref c);        ///< rows of a collection → number_key
-std::string view_number_key(std::uint16_t view);    ///< highest row number allocated in a view → number_key
-std::string checkpoint_key(std::uint16_t context);  ///< where a context's projector stands
+std::string row_count_key(collection_ref c);      ///< rows of a collection → number_key
+std::string view_number_key(std::uint16_t view);  ///< highest row number allocated in a view → number_key
+std::string checkpoint_key(std::uint16_t view);   ///< up to where a view has taken in the journal
 /// The last message that arrived for a context from another shard → its name there.
 std::string arrivals_key(shard_id from, std::uint16_t context);
 std::string arrivals_value(const message_id& last);
@@ -128,6 +129,8 @@ struct commit_item {
   std::vector<std::pair<collection_ref, int>> row_delta;                 ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
   std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value: the key goes
+  /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
+  std::function<void(transaction&)> before_commit;
 };
 
 /// An aggregate as a step found it.

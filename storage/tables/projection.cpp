@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <map>
 #include <stdexcept>
 #include <utility>
 
 #include "core/codec.hpp"
+#include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/used_numbers.hpp"
@@ -246,6 +248,9 @@ class projection::overlay final {
     auto prefix = index_prefix({true, view.index}, owner.finder, arguments, at->up_to);
     if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second.row;
 
+    if (!is_asked(owner))
+      if (const auto index = read_build_state(*snapshot_, finder_of(owner)); index && index->phase != build_phase::complete)
+        throw finder_unfinished(view);
     update_index(owner);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
     const auto found = key.empty() ? last_row{} : last_row{tail_number(key), find(view, tail_number(key)).row};
@@ -292,14 +297,14 @@ class projection::overlay final {
   std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
 };
 
-namespace {
-
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context) {
   std::vector<const view_declaration*> own;
   for (const auto& v : system.views)
     if (v.context == context) own.push_back(&v);
   return own;
 }
+
+namespace {
 
 void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
   constexpr std::size_t chunk = 10000;  // keeps one transaction's dirty pages in memory bounded
@@ -320,16 +325,31 @@ void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
   }
 }
 
+// Also of views that are no longer declared.
+bool is_key_of_a_view(std::string_view meta_key) {
+  for (auto key : {checkpoint_key(0), view_number_key(0), row_count_key({true, 0}), derived_ref{{true, 0}}.key()}) {
+    key.pop_back();  // the view's number
+    if (meta_key.starts_with(key)) return true;
+  }
+  return false;
+}
+
+void mark_complete(store& s, const std::vector<const view_declaration*>& views) {
+  const auto tx = s.write();
+  for (const auto* const v : views) {
+    const auto state = read_build_state(*tx, {{true, v->index}}).value();
+    tx->put(table::meta, state.of.key(), state.entering(build_phase::complete).encode());
+  }
+  tx->commit();
+}
+
 void forget_views(store& s, const system_declaration& system) {
   erase_all(s, table::views, [](std::string_view) { return true; });
   erase_all(s, table::index, [](std::string_view key) { return owner_of(key).kind == 'v'; });
+  erase_all(s, table::meta, is_key_of_a_view);
   const auto tx = s.write();
-  for (const auto& c : system.contexts) tx->erase(table::meta, checkpoint_key(c.index));
   tx->erase(table::meta, books_key());  // counted anew at the next start
-  for (const auto& v : system.views) {
-    tx->erase(table::meta, row_count_key({true, v.index}));
-    tx->erase(table::meta, view_number_key(v.index));
-  }
+  plan_builds(*tx, system);
   tx->commit();
 }
 
@@ -351,8 +371,9 @@ void project_everything(store& s, const system_declaration& system, const std::f
   constexpr std::uint64_t batch = 5000;
   const auto types = system.catalog();
   for (const auto& context : system.contexts) {
-    if (views_of(system, context.index).empty()) continue;
-    projection views(system, context.index, s, types);
+    const auto own = views_of(system, context.index);
+    if (own.empty()) continue;
+    projection views(own, s, types);
     std::uint64_t done = 0;
     for (bool more = true; more;) {
       {
@@ -371,42 +392,73 @@ void project_everything(store& s, const system_declaration& system, const std::f
       if (auto item = views.take()) journal_writer(s, system.contexts.size()).write({&*item, 1});
       progress(done);
     }
+    mark_complete(s, own);
   }
 }
 
 }  // namespace
 
-projection::projection(const system_declaration& system, std::uint16_t context, const store& s, const type_catalog& types)
-    : context_(context), records_(views_of(system, context)), changes_(std::make_unique<overlay>(s)) {
-  const auto now = s.read();
-  if (const auto checkpoint = now->get(table::meta, checkpoint_key(context_))) records_.resume(*checkpoint, *now, types);
+projection::projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types)
+    : store_(s), types_(types), changes_(std::make_unique<overlay>(s)) {
+  add(views);
 }
 
 projection::~projection() = default;
 
+void projection::add(const std::vector<const view_declaration*>& views) {
+  const auto now = store_.read();
+  std::map<std::string, std::vector<const view_declaration*>> by_checkpoint;
+  for (const auto* const v : views) by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->index)).value_or(""))].push_back(v);
+  for (const auto& [checkpoint, group] : by_checkpoint) {
+    groups_.emplace_back(group);
+    if (!checkpoint.empty()) groups_.back().resume(checkpoint, *now, types_);
+  }
+}
+
+std::uint64_t projection::position() const noexcept {
+  auto least = std::numeric_limits<std::uint64_t>::max();
+  for (const auto& g : groups_) least = std::min(least, g.position());
+  return least;
+}
+
+std::uint64_t projection::changes() const noexcept {
+  std::uint64_t all = 0;
+  for (const auto& g : groups_) all += g.changes();
+  return all;
+}
+
 void projection::apply(const std::shared_ptr<const journal_record>& record) {
   at_ = record->sequence;
-  for (const auto& r : records_.take_in(record)) {
-    at_ = r->sequence;
-    if (skipped_.contains(at_)) continue;
-    changes_->begin();
-    changes_->set_time(r->at);
-    try {
-      records_.show(*r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
-    } catch (...) {
-      changes_->end();  // on the thread that took the snapshot
-      throw;
+  for (auto& group : groups_)
+    for (const auto& r : group.take_in(record)) {
+      at_ = r->sequence;
+      if (skipped_.contains(at_)) continue;
+      changes_->begin();
+      changes_->set_time(r->at);
+      try {
+        group.show(*r, [this](const view_declaration& v) { return overlay::rows_of(*changes_, v); });
+      } catch (...) {
+        changes_->end();  // on the thread that took the snapshot
+        throw;
+      }
+      if (tell_) tell_(*r);
     }
-    if (tell_) tell_(*r);
-  }
 }
 
 std::optional<commit_item> projection::take() {
   changes_->end();
-  if (changes_->empty() && records_.changes() == changes_written_) return std::nullopt;
+  if (changes_->empty() && changes() == changes_written_) return std::nullopt;
+  return take_with_checkpoint();
+}
+
+commit_item projection::take_with_checkpoint() {
+  changes_->end();
   auto item = changes_->take();
-  item.meta.emplace_back(checkpoint_key(context_), records_.checkpoint());
-  changes_written_ = records_.changes();
+  for (const auto& g : groups_) {
+    const auto checkpoint = g.checkpoint();
+    for (const auto* const v : g.views()) item.meta.emplace_back(checkpoint_key(v->index), checkpoint);
+  }
+  changes_written_ = changes();
   return item;
 }
 

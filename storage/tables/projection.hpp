@@ -1,4 +1,4 @@
-// Builds the views of one context from the journal's records: the one code path for live views, catching up, and rebuilding.
+// Builds views from the journal's records: the one code path for live views, catching up, and rebuilding.
 //
 // Belongs to one thread at a time. The caller feeds records in log order, then takes what is to be written.
 #pragma once
@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,7 @@ class shown_records {
   /// The views outlive it.
   explicit shown_records(std::vector<const view_declaration*> views);
 
+  const std::vector<const view_declaration*>& views() const noexcept { return views_; }
   /// Sequence up to which (exclusive) everything was taken in.
   std::uint64_t position() const noexcept { return position_; }
 
@@ -64,15 +66,26 @@ class shown_records {
   std::uint64_t changes_ = 0;
 };
 
-/// Lets one context's views take in the records that are shown, and gathers what they change.
+std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context);
+
+/// Lets some views take in the records that are shown, and gathers what they change. Each view has a checkpoint of its own.
 class projection {
  public:
-  /// Reads the context's checkpoint. Throws storage_error or decode_error where it cannot be read.
-  projection(const system_declaration& system, std::uint16_t context, const store& s, const type_catalog& types);
+  /// Thrown by apply(): a view called rows::last() with a finder whose index is still being built.
+  struct finder_unfinished : std::runtime_error {
+    explicit finder_unfinished(const view_declaration& v) : std::runtime_error("a finder of the view is being built"), view(&v) {}
+    const view_declaration* view;
+  };
+
+  /// Reads the checkpoints. Throws storage_error or decode_error where one cannot be read. All arguments outlive it.
+  projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types);
   ~projection();
 
-  /// Sequence up to which (exclusive) everything was taken in.
-  std::uint64_t position() const noexcept { return records_.position(); }
+  /// Adds views, which go on from their checkpoints: position() may go back. Only directly after take(). Throws as the constructor does.
+  void add(const std::vector<const view_declaration*>& views);
+
+  /// Sequence up to which (exclusive) every view has taken in everything. Without views: beyond every record.
+  std::uint64_t position() const noexcept;
 
   /// Takes in one record; older ones than position() are ignored. What a projection throws passes through; the object is then
   /// to be thrown away (a new one starts from the last written checkpoint).
@@ -86,22 +99,27 @@ class projection {
 
   /// The changes since the last take, with the new checkpoint. Nothing if no row changed and no step is pending or was resolved.
   std::optional<commit_item> take();
+  /// The same, also if only the position has changed.
+  commit_item take_with_checkpoint();
 
  private:
   class overlay;
 
-  std::uint16_t context_;
-  shown_records records_;
+  std::uint64_t changes() const noexcept;
+
+  const store& store_;
+  const type_catalog& types_;
+  std::vector<shown_records> groups_;  // views with equal checkpoints share one
   std::uint64_t at_ = 0;               // the record that is shown
-  std::uint64_t changes_written_ = 0;  ///< of records_
+  std::uint64_t changes_written_ = 0;  ///< of groups_
   std::set<std::uint64_t> skipped_;
   std::unique_ptr<overlay> changes_;
   std::function<void(const journal_record&)> tell_;
 };
 
 /// Forgets every row and checkpoint of all views, then projects the whole journal again. The node must not be running.
-/// Until all is made, nothing else goes on from there (storage/tables/format.hpp: making). Where a view throws, what is made is whole as
-/// far as it goes: a node that serves it goes on from there. `progress(records done)` is called now and then.
+/// Until all is made, nothing else goes on from there (storage/tables/format.hpp: making). Where a view throws, a node goes on building
+/// the unfinished views from there. `progress(records done)` is called now and then.
 void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress);
 
 }  // namespace crema::storage

@@ -9,7 +9,6 @@
 #include "core/codec.hpp"
 #include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/format.hpp"
 
 // How far the pages of one history have come. Only this file looks into it.
 class crema::history_trail {
@@ -79,18 +78,6 @@ std::string sort_bytes(const std::vector<sort_key>& sort, const record_type& typ
 rejection too_many_to_sort(const std::string& what, std::uint64_t sort_rows_max) {
   return rejection::invalid("sort", what + ", more than can be sorted (runtime.sortRowsMax " + std::to_string(sort_rows_max) +
                                         "); leave sort out, or sort by id or created");
-}
-
-// While nodes are updated one after the other, the one that leads may not know a finder that this one has: then nothing is in its index,
-// and "none" would hide what there is.
-std::optional<rejection> not_indexed(const snapshot& s, const resource_declaration& resource, std::size_t finder) {
-  if (finder < finders_indexed(s, resource)) return std::nullopt;
-  constexpr std::int64_t retry_after_ms = 5000;
-  return rejection{rejection_kind::overloaded,
-                   "'" + resource.finders[finder].name + "' of '" + resource.collection +
-                       "' is new, and cannot be searched before a node of this version leads the cluster.",
-                   {},
-                   retry_after_ms};
 }
 
 // The page of rows that have to be sorted. Nothing: there are more than `sort_rows_max`.
@@ -301,8 +288,6 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
   } else {
     return too_many_to_sort("More than " + std::to_string(sort_rows_max) + " rows of '" + resource.collection + "' match", sort_rows_max);
   }
-  if (p.total == 0)
-    if (auto why = not_indexed(s, resource, which)) return std::move(*why);
   return p;
 }
 

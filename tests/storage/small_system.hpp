@@ -203,7 +203,7 @@ class hand {
 
   /// Brings the views up to the end of the journal, as the projector does, `each` records at a time.
   void project(std::size_t each = 1000) {
-    projection views(the_system(), desk, store_, types_);
+    projection views(views_of(the_system(), desk), store_, types_);
     for (bool more = true; more;) {
       std::vector<std::shared_ptr<const journal_record>> next;
       {

@@ -23,7 +23,7 @@ struct bench {
   std::unique_ptr<store> disk;
   hand h{*disk};
   type_catalog types = the_system().catalog();
-  std::unique_ptr<projection> views = std::make_unique<projection>(the_system(), desk, *disk, types);
+  std::unique_ptr<projection> views = std::make_unique<projection>(views_of(the_system(), desk), *disk, types);
 
   std::shared_ptr<const journal_record> apply(journal_record r) {
     auto written = h.write(std::move(r));
@@ -35,7 +35,7 @@ struct bench {
     if (item) h.log().write({&*item, 1});
     return item.has_value();
   }
-  void restart() { views = std::make_unique<projection>(the_system(), desk, *disk, types); }
+  void restart() { views = std::make_unique<projection>(views_of(the_system(), desk), *disk, types); }
 
   std::vector<std::int64_t> totals() const {
     std::vector<std::int64_t> all;
@@ -224,7 +224,7 @@ TEST_CASE("projection: given rows that change, move and go at random, then the l
     REQUIRE(all.last("findByCupId", {asked}).value_or(line{}).total == (wanted == model.rend() ? 0 : wanted->second.total));
   };
   bench b;
-  b.views = std::make_unique<projection>(system, desk, *b.disk, b.types);
+  b.views = std::make_unique<projection>(views_of(system, desk), *b.disk, b.types);
   for (std::uint64_t id = 1; id <= 500; ++id) {
     b.apply(hand::step(cups, id, {made("010", 1)}));
     if (random() % 4 == 0) b.write();

@@ -1,0 +1,116 @@
+#include "actors/background/builder.hpp"
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "storage/tables/build.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+constexpr milliseconds look_at_waiting_builds_every{1000};
+constexpr milliseconds retry_failed_step_after{5000};
+constexpr milliseconds log_progress_every{10000};
+
+struct load_builds {};
+struct take_step {};
+struct step_written {};
+
+class builder : public base_actor {
+ public:
+  builder(caf::actor_config& cfg, const builder_dependencies& shared) : base_actor(cfg), shared_(shared), catalog_(shared.system) {}
+
+  caf::behavior make_behavior() override {
+    shared_.journal.after_durable(this, load_builds{});  // a predecessor's last step may still be in the queue
+    return handle([this](load_builds) { load(); }, [this](take_step) { step(); }, [this](step_written) { end_turn(); });
+  }
+
+  void on_exit() override { jobs_.clear(); }
+
+  const char* name() const override { return "crema.builder"; }
+
+ private:
+  struct job {
+    std::unique_ptr<storage::build> build;
+    bool removes = false;
+    std::int64_t logged_ms = 0, not_before_ms = 0;
+    std::string error{};  // of the last step
+  };
+
+  void load() {
+    const auto unfinished = storage::unfinished_builds(*shared_.store.read());
+    for (const auto& state : unfinished) {
+      jobs_.push_back(
+          {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});
+      log_progress(jobs_.back());
+    }
+    step();
+  }
+
+  void step() {
+    for (auto untried = jobs_.size(); untried > 0 && shared_.store.has_room(); --untried) {
+      if (auto item = try_step(jobs_.front())) {
+        shared_.journal.append_and_tell({.derived = std::move(*item), .deferrable = true}, this, step_written{});
+        return;
+      }
+      rotate();
+    }
+    if (!jobs_.empty()) send_after(this, look_at_waiting_builds_every, take_step{});
+  }
+
+  // No event is left out, as a projector would do: the view would be complete and wrong.
+  std::optional<storage::commit_item> try_step(job& j) {
+    const auto now_ms = shared_.time.steady_ms();
+    if (now_ms < j.not_before_ms) return std::nullopt;
+    try {
+      auto item = j.build->step(shared_.settings.build_step_size);
+      j.error.clear();
+      return item;
+    } catch (const std::exception& e) {
+      j.not_before_ms = now_ms + retry_failed_step_after.count();
+      if (std::exchange(j.error, e.what()) == j.error) return std::nullopt;
+      telemetry::log(telemetry::level::error, "a build failed and is retried; if the error is in a projection, correct it and restart",
+                     {{"name", j.build->state().name}, {"error", j.error}});
+      return j.build->note_failure();
+    }
+  }
+
+  void end_turn() {
+    auto& j = jobs_.front();
+    if (j.build->finished()) {
+      telemetry::log(telemetry::level::info, j.removes ? "a view or finder was removed" : "a view or finder was built",
+                     {{"name", j.build->state().name}});
+      jobs_.pop_front();
+    } else {
+      if (shared_.time.steady_ms() - j.logged_ms >= log_progress_every.count()) log_progress(j);
+      rotate();
+    }
+    step();
+  }
+
+  void rotate() {
+    jobs_.push_back(std::move(jobs_.front()));
+    jobs_.pop_front();
+  }
+
+  void log_progress(job& j) {
+    j.logged_ms = shared_.time.steady_ms();
+    telemetry::log(telemetry::level::info, j.removes ? "a view or finder is being removed" : "a view or finder is being built",
+                   {{"name", j.build->state().name}, {"progress", j.build->state().progress()}});
+  }
+
+  const builder_dependencies shared_;
+  const storage::derived_catalog catalog_;
+  std::deque<job> jobs_;  // the first one has its turn
+};
+
+}  // namespace
+
+caf::actor spawn_builder(base_actor& parent, const builder_dependencies& shared) { return parent.spawn<builder, caf::monitored>(shared); }
+
+}  // namespace crema::actors

@@ -1,0 +1,26 @@
+// Runs the builds of views and finders that the start has planned (storage/tables/build.hpp): one step at a time, each build in turn.
+// Runs under the root, on the node that leads. All progress is stored, so losing it loses nothing.
+#pragma once
+
+#include <crema/declaration.hpp>
+#include "actors/runtime/base_actor.hpp"
+#include "actors/runtime/clock.hpp"
+#include "actors/runtime/journal.hpp"
+#include "actors/settings.hpp"
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+struct builder_dependencies {
+  const system_declaration& system;
+  const type_catalog& types;
+  const runtime_settings& settings;
+  const clock& time;
+  const storage::store& store;
+  actors::journal& journal;
+};
+
+/// `parent` monitors it.
+caf::actor spawn_builder(base_actor& parent, const builder_dependencies& shared);
+
+}  // namespace crema::actors

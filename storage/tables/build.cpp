@@ -1,0 +1,143 @@
+#include "storage/tables/build.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+#include "storage/write_set.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+// Index keys begin with a value, not with their owner, so clearing walks the whole index. Passing over a key costs little.
+constexpr std::uint64_t keys_examined_per_erased = 16;
+// A view's step also takes as many records as were appended since the last one, or it might never catch up. This bounds that.
+constexpr std::uint64_t catching_up_factor_max = 8;
+
+// First byte of build_state::next while clearing: the table that the rest is a key of.
+constexpr char clearing_rows = 'r', clearing_index = 'i';
+
+bool is_entry_of(const derived_ref& what, std::string_view index_key) {
+  const auto owner = owner_of(index_key);
+  return owner.kind != 'k' && finder_of(owner).collection == what.collection && (!what.finder || *what.finder == owner.finder);
+}
+
+}  // namespace
+
+build::build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types)
+    : state_(std::move(from)), declared_(catalog.find(state_.of)), store_(s), types_(types) {}
+
+commit_item build::step(std::uint32_t size) {
+  commit_item item;
+  const bool removes = state_.phase == build_phase::removing;
+  state_ = state_.phase != build_phase::filling ? clear(item, size) : state_.of.finder ? fill_index(item, size) : fill_view(item, size);
+  state_.failed = false;
+  item.meta.emplace_back(state_.of.key(), removes && finished() ? std::string() : state_.encode());
+  return item;
+}
+
+commit_item build::note_failure() {
+  state_.failed = true;
+  commit_item item;
+  item.meta.emplace_back(state_.of.key(), state_.encode());
+  return item;
+}
+
+// Commands already write entries of a changed finder's new declaration. Erasing those too is harmless: filling writes them again.
+build_state build::clear(commit_item& item, std::uint32_t size) const {
+  auto state = state_;
+  const auto where = state.of.collection;
+  const auto rows = collection_prefix(where);
+  if (state.next.empty()) state.next = state.of.finder ? std::string(1, clearing_index) : clearing_rows + rows;
+  const bool in_rows = state.next.front() == clearing_rows;
+  const auto in = in_rows ? table::views : table::index;
+
+  const auto now = store_.read();
+  const auto at = now->open(in);
+  const auto inside = [&](bool there) { return there && (!in_rows || at->key().starts_with(rows)); };
+  std::uint64_t erased = 0, examined = 0;
+  bool more = inside(at->seek(std::string_view(state.next).substr(1)));
+  for (; more && erased < size && examined < size * keys_examined_per_erased; more = inside(at->next()), ++examined) {
+    if (!in_rows && !is_entry_of(state.of, at->key())) continue;
+    append_change(item.changes, {in, at->key(), std::nullopt});
+    ++erased;
+  }
+  if (in_rows && erased > 0) item.row_delta.emplace_back(where, -static_cast<int>(erased));
+  state.done += examined;
+  if (more || in_rows) {
+    state.next = more ? state.next.front() + std::string(at->key()) : std::string(1, clearing_index);
+    return state;
+  }
+  if (!state.of.finder)
+    for (auto& key : {checkpoint_key(where.index), view_number_key(where.index), row_count_key(where)}) item.meta.emplace_back(key, "");
+  if (state.phase == build_phase::removing) return state.entering(build_phase::complete);
+  state = state.entering(build_phase::filling);
+  state.total = state.of.finder ? read_number(*now, table::meta, row_count_key(where)).value_or(0) : next_sequence(*now) - 1;
+  return state;
+}
+
+build_state build::fill_view(commit_item& item, std::uint32_t size) {
+  auto view = std::move(view_);  // an exception discards it, with the changes of this step
+  if (!view) view = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
+  auto state = state_;
+  const auto now = store_.read();
+  state.total = next_sequence(*now) - 1;
+  const auto appended = state.total - std::min(state.total, state_.total);
+  auto left = std::min(size + appended, size * catching_up_factor_max);
+  for (journal_reader log(*now, view->position()); left > 0;) {
+    const auto raw = log.next();
+    if (!raw) break;
+    if (raw->sequence < view->position()) continue;
+    const auto record = std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types_));
+    try {
+      view->apply(record);
+    } catch (const std::exception& e) {
+      throw std::runtime_error("the view cannot take in record " + std::to_string(view->failed_at()) + ": " + e.what());
+    }
+    --left;
+  }
+  item = view->take_with_checkpoint();
+  if (left > 0) return state.entering(build_phase::complete);
+  state.done = view->position() - 1;
+  view_ = std::move(view);
+  return state;
+}
+
+// A command may change a row between this snapshot and the commit. So the snapshot only chooses the rows, and proves that they can be
+// read. Their entries are made inside the commit, from the rows as they are then. After that, each change of a row keeps them up.
+build_state build::fill_index(commit_item& item, std::uint32_t size) const {
+  auto state = state_;
+  const auto where = state.of.collection;
+  const auto& resource = *declared_->resource;
+  const auto rows = collection_prefix(where);
+  const auto now = store_.read();
+  const auto at = now->open(table_of(where));
+  if (state.next.empty()) {
+    state.next = rows;
+    if (at->seek_before(after_prefix(rows)) && at->key().starts_with(rows)) state.last_id = tail_number(at->key());
+  }
+  const auto inside = [&](bool there) { return there && at->key().starts_with(rows) && tail_number(at->key()) <= state.last_id; };
+  std::vector<std::uint64_t> ids;
+  bool more = inside(at->seek(state.next));
+  for (; more && ids.size() < size; more = inside(at->next()))
+    ids.push_back(decode_row(*resource.row, tail_number(at->key()), at->value()).id);
+  state.done += ids.size();
+  state.total = std::max(state.total, state.done);
+
+  item.before_commit = [where, &resource, finder = *state.of.finder, ids = std::move(ids)](transaction& tx) {
+    std::vector<std::string> keys;
+    for (const auto id : ids)
+      if (const auto row = read_row(tx, *resource.row, where, id))
+        for (auto& key : index_keys(where, resource, id, row->row))
+          if (owner_of(key).finder == finder) keys.push_back(std::move(key));
+    std::sort(keys.begin(), keys.end());
+    for (const auto& key : keys) tx.put(table::index, key, {});
+  };
+  if (!more) return state.entering(build_phase::complete);
+  state.next = at->key();
+  return state;
+}
+
+}  // namespace crema::storage

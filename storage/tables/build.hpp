@@ -1,0 +1,42 @@
+// Builds or removes one view or one finder's index in bounded steps, while commands go on. docs/adr/0094
+//
+// Each step is one commit that also stores how far the build has come, so a new object goes on after a crash at any point.
+// Belongs to one thread at a time. Called by actors/background/builder.cpp.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/projection.hpp"
+
+namespace crema::storage {
+
+class build {
+ public:
+  /// `from` is one of unfinished_builds(), after plan_builds() with the catalog's system. The other arguments outlive it.
+  build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types);
+
+  /// As of the last step.
+  const build_state& state() const noexcept { return state_; }
+  bool finished() const noexcept { return state_.phase == build_phase::complete; }
+
+  /// The next step, of about `size` records, rows or entries. It must be committed before the next call.
+  /// Throws what the store or a projection throws; then nothing has changed, and the step may be tried again.
+  commit_item step(std::uint32_t size);
+  /// After step() threw: the commit that tells readers and operators so.
+  commit_item note_failure();
+
+ private:
+  build_state clear(commit_item& item, std::uint32_t size) const;
+  build_state fill_view(commit_item& item, std::uint32_t size);
+  build_state fill_index(commit_item& item, std::uint32_t size) const;
+
+  build_state state_;
+  const derived_catalog::entry* declared_;  // null: it is being removed
+  const store& store_;
+  const type_catalog& types_;
+  std::unique_ptr<projection> view_;  // while a view is filling
+};
+
+}  // namespace crema::storage

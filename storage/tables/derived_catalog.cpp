@@ -1,0 +1,137 @@
+#include "storage/tables/derived_catalog.hpp"
+
+#include <algorithm>
+
+#include "core/codec.hpp"
+#include "core/derived_definition.hpp"
+#include "storage/journal/stored_journal.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::int64_t read_again_after_ms = 1000;
+
+// `filling` is not needed where there is nothing to fill from.
+build_state first_state(const snapshot& s, const derived_catalog::entry& declared, bool has_old_entries) {
+  const auto& of = declared.complete.of;
+  const auto records = next_sequence(s) - 1;
+  if (records == 0) return declared.complete;
+  if (has_old_entries) return declared.complete.entering(build_phase::clearing);
+  auto state = declared.complete.entering(build_phase::filling);
+  state.total = of.finder ? read_number(s, table::meta, row_count_key(of.collection)).value_or(0) : records;
+  return state.total == 0 ? declared.complete : state;
+}
+
+}  // namespace
+
+derived_catalog::derived_catalog(const system_declaration& system) {
+  const auto add = [this](const derived_ref& what, std::string name, const std::string& description, entry e) {
+    e.complete = {what, std::move(name), checksum(what.key() + '\n' + description, 0) | 1U};  // never 0
+    entries_.emplace(what, std::move(e));
+  };
+  const auto add_finders = [&](collection_ref where, const std::string& of_view, entry e) {
+    const auto& r = *e.resource;
+    for (std::size_t i = 0; i < r.finders.size(); ++i) {
+      e.finder = &r.finders[i];
+      if (e.finder->sum_of) continue;
+      add({where, static_cast<std::uint8_t>(i)}, r.collection + "/search/" + e.finder->name, of_view + definition_of(*r.row, *e.finder), e);
+    }
+  };
+  for (const auto& c : system.contexts)
+    if (c.resource) add_finders({false, c.index}, {}, {{}, c.index, &*c.resource});
+  for (const auto& v : system.views) {
+    const entry e{{}, v.context, &v.resource, &v};
+    const auto description = definition_of(v);
+    add({{true, v.index}}, v.resource.collection, description, e);
+    add_finders({true, v.index}, description, e);
+  }
+}
+
+const derived_catalog::entry* derived_catalog::find(const derived_ref& what) const noexcept {
+  const auto at = entries_.find(what);
+  return at == entries_.end() ? nullptr : &at->second;
+}
+
+const derived_catalog::entry* derived_catalog::find(collection_ref from, const finder_declaration* finder) const noexcept {
+  for (auto at = entries_.lower_bound({from}); at != entries_.end() && at->first.collection == from; ++at)
+    if (at->second.finder == finder) return &at->second;
+  return nullptr;
+}
+
+std::uint64_t derived_catalog::fingerprint_of(collection_ref from, const finder_declaration* finder) const noexcept {
+  const auto* const declared = find(from, finder);
+  return declared == nullptr ? 0 : declared->complete.fingerprint;
+}
+
+bool derived_catalog::has(std::uint64_t fingerprint) const noexcept {
+  return fingerprint == 0 || std::ranges::any_of(entries_, [&](const auto& e) { return e.second.complete.fingerprint == fingerprint; });
+}
+
+std::optional<build_state> derived_catalog::state_of(const snapshot& s, const derived_ref& what) const {
+  const auto* const declared = find(what);
+  auto state = declared == nullptr ? std::nullopt : read_build_state(s, what);
+  return state && state->fingerprint == declared->complete.fingerprint ? state : std::nullopt;
+}
+
+std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_ref from, const finder_declaration* finder) const {
+  if (finder != nullptr)
+    if (auto of_view = refusal(s, from)) return of_view;
+  const auto* const declared = find(from, finder);
+  if (declared == nullptr) return std::nullopt;
+  const auto state = state_of(s, declared->complete.of);
+  if (!state) return next_sequence(s) == 1 ? std::nullopt : std::optional(declared_otherwise());
+  if (state->phase == build_phase::complete) return std::nullopt;
+  auto detail = "/" + declared->complete.name + " is being built: " + state->progress() + ".";
+  if (state->failed) detail += " The last step failed; the node's log says why.";
+  return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
+}
+
+rejection declared_otherwise() {
+  return {rejection_kind::building,
+          "The node that leads declares this view or finder differently, or not at all. It is built when a node of this version leads.",
+          {},
+          read_again_after_ms};
+}
+
+// The finders of a view that is being built get their entries with its rows, so they have no build of their own.
+void plan_builds(transaction& tx, const system_declaration& system) {
+  const derived_catalog catalog(system);
+  std::map<derived_ref, build_state> stored, planned;
+  for (auto& state : read_build_states(tx)) stored.emplace(state.of, std::move(state));
+
+  const auto finders_differ = [&](collection_ref view) {
+    const auto is_changed = [&](const auto& s) {
+      const auto* const declared = catalog.find(s.first);
+      return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint);
+    };
+    const auto is_new = [&](const auto& e) { return e.first.collection == view && !stored.contains(e.first); };
+    return std::ranges::any_of(stored, is_changed) || std::ranges::any_of(catalog.entries(), is_new);
+  };
+  const auto follows_its_view = [&](const derived_ref& what) {
+    if (!what.finder || !what.collection.view) return false;
+    const auto view = planned.find({what.collection});
+    return view == planned.end() || view->second.phase != build_phase::complete;
+  };
+
+  for (const auto& [what, declared] : catalog.entries()) {
+    const auto old = stored.find(what);
+    bool goes_on = old != stored.end() && old->second.fingerprint == declared.complete.fingerprint;
+    if (goes_on && !what.finder && old->second.phase == build_phase::filling) goes_on = !finders_differ(what.collection);
+    auto state = follows_its_view(what) ? declared.complete : goes_on ? old->second : first_state(tx, declared, old != stored.end());
+    state.name = declared.complete.name;
+    planned.emplace(what, std::move(state));
+  }
+  for (const auto& [what, old] : stored) {
+    if (planned.contains(what)) continue;
+    if (follows_its_view(what) || next_sequence(tx) == 1)
+      tx.erase(table::meta, what.key());
+    else
+      planned.emplace(what, old.phase == build_phase::removing ? old : build_state{what, old.name, 0, build_phase::removing});
+  }
+  for (const auto& [what, state] : planned)
+    if (const auto old = stored.find(what); old == stored.end() || old->second.encode() != state.encode())
+      tx.put(table::meta, what.key(), state.encode());
+}
+
+}  // namespace crema::storage
