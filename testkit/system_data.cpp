@@ -71,7 +71,7 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
     throw failure(finder->name + " takes " + std::to_string(finder->fields.size()) + " arguments", where);
   std::vector<scalar> parsed;
   for (const auto& a : arguments) {
-    const auto one = from_text(row.fields[finder->fields[parsed.size()]], a.text);
+    const auto one = from_text(finder->parameter(row, parsed.size()), a.text);
     if (!one) throw failure(finder->name + ": " + one.why().detail, where);
     parsed.push_back(*one);
   }

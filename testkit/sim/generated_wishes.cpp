@@ -58,7 +58,7 @@ wish generated_wishes::operator()(testing::chance&, const knowledge& known) cons
       w.verb = http::method::patch;
       if (!declared->status.empty()) w.body["status"] = declared->status;
       break;
-    default: w.path.append("/").append(name_of(*declared)); break;
+    case verb::action: w.path.append("/").append(declared->action); break;
   }
   return w;
 }

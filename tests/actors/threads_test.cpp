@@ -20,7 +20,7 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
 #include "testkit/disk/temporary_directory.hpp"
-#include "tests/behaviors/board.hpp"
+#include "testkit/rules/map_rows.hpp"
 
 namespace crema::threads_test {
 

@@ -32,10 +32,12 @@
 
 #include <crema/declaration.hpp>
 #include <crema/placement.hpp>
+#include <crema/testing/given_when_then.hpp>
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "testkit/chance.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "testkit/rules/given_lookups.hpp"
+#include "testkit/rules/map_rows.hpp"
 
 namespace crema::testing {
 
@@ -55,34 +57,6 @@ bool under_seeds(std::uint64_t count, Run run) {
   return chosen == nullptr;
 }
 
-class map_rows : public row_store {
- public:
-  explicit map_rows(const resource_declaration& resource) : resource_(resource) {}
-
-  value get(std::uint64_t id) override { return rows_.contains(id) ? rows_.at(id) : value{}; }
-  void put(std::uint64_t id, value row) override { rows_[id] = std::move(row); }
-  void erase(std::uint64_t id) override { rows_.erase(id); }
-  std::uint64_t next_id() override { return ++last_; }
-  value last(std::string_view finder, const std::vector<scalar>& arguments) override {
-    const auto& finders = resource_.finders;
-    const auto chosen = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
-    if (chosen == finders.end()) throw std::logic_error("no finder '" + std::string(finder) + "'");  // any thread may ask
-    for (auto at = rows_.rbegin(); at != rows_.rend(); ++at) {
-      bool found = true;
-      for (std::size_t i = 0; i < arguments.size(); ++i)
-        found = found && resource_.row->fields[chosen->fields[i]].get(at->second.data()) == arguments[i];
-      if (found) return at->second;
-    }
-    return {};
-  }
-  const std::map<std::uint64_t, value>& all() const { return rows_; }
-
- private:
-  const resource_declaration& resource_;
-  std::map<std::uint64_t, value> rows_;
-  std::uint64_t last_ = 0;
-};
-
 struct happened {
   address from;
   std::uint64_t id = 0;
@@ -99,7 +73,7 @@ class board {
   board(const board&) = delete;  // the stores refer to the declaration
   board& operator=(const board&) = delete;
 
-  timestamp now = feb_2021;
+  timestamp now = default_time;
   /// Called before a chain step is answered: true lets the step fail after it was recorded (its answer is lost).
   std::function<bool(const value& command)> answer_is_lost = [](const value&) { return false; };
   /// Called while a chain waits for a step's answer: others go on meanwhile.

@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/behaviors/given_when_then.hpp"
+#include <crema/testing/given_when_then.hpp>
+#include "tests/behaviors/records.hpp"
 
 namespace crema::facts_test {
 
@@ -101,9 +102,9 @@ TEST_CASE("archived: given a state that can be voided, then it is archived when 
 TEST_CASE("record_once: given an aggregate, when it comes to a status, then that is recorded the first time only") {
   const auto s = compose<seat>(ann);
   given g;
-  CHECK(nothing_came_of(record_once<seated>(s, g, status{seat_status::free})));  // there is no such aggregate
+  decision(record_once<seated>(s, g, status{seat_status::free})).then_nothing();  // there is no such aggregate
   g.exists = true;
-  CHECK(nothing_came_of(record_once<seated>(s, g, status{seat_status::taken})));
+  decision(record_once<seated>(s, g, status{seat_status::taken})).then_nothing();
   const auto e = only<seated>(record_once<seated>(s, g, status{seat_status::free}, guest{}));
   CHECK(same(e, seated{4, "", {}, seat_status::free, false}));
 }

@@ -66,7 +66,7 @@ TEST_CASE("outcome: given a job that skips two nights, then it runs in the third
   REQUIRE_FALSE(b.tell(0, 1, value::of(run_job{2})));
   drain(b, random);
   CHECK(b.recorded<job_ran>().size() == 1);
-  CHECK(std::chrono::milliseconds(b.now.ms - feb_2021.ms) == 48h);
+  CHECK(std::chrono::milliseconds(b.now.ms - default_time.ms) == 48h);
 }
 
 TEST_CASE("outcome: given a partner that only sets a timer, then it goes off if the asker records, and nothing is undone if not") {

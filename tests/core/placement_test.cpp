@@ -4,7 +4,7 @@
 #include <set>
 
 #include <crema/system_builder.hpp>
-#include "tests/behaviors/given_when_then.hpp"
+#include <crema/testing/given_when_then.hpp>
 
 namespace crema::placement_test {
 

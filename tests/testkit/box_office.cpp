@@ -47,7 +47,7 @@ system_declaration declare(bug planted, bool with_view) {
       .records<placed, confirmed, expired>()
       .asks<charge>()
       .on_create<place>()
-      .on_status<confirm>("Confirmed")
+      .on_action<confirm>("confirm")
       .finder("findByStatus", &order::status)
       .sum("sumByStatus", "findByStatus");
   s.context<payment>("payment", "payment", "payments").handles<charge, refund>().records<charged, refunded>();

@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "app/commands/systems.hpp"
 #include "tests/support/environment_variable.hpp"
+#include "tests/support/systems.hpp"
 #include "tests/testkit/box_office.hpp"
 
 namespace crema::box_office::simulation_test {

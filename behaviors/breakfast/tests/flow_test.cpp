@@ -222,7 +222,7 @@ TEST_CASE("breakfast: whatever is ordered, canceled, delivered, changed, stopped
     for (const auto& [id, o] : b.collection<order>(in_order)) ++(stands(*o) ? standing : canceled_orders);
     resumed += b.recorded<delivery_resumed>().size();
     for (const auto& h : b.recorded<canceled>()) taken_back += h.event.as<canceled>()->voided ? 1 : 0;
-    started_late += b.now > crema::testing::feb_2021 ? 1 : 0;
+    started_late += b.now > crema::testing::default_time ? 1 : 0;
   });
   if (all_seeds) {
     CHECK(standing > 100);

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/breakfast/catalog.hpp"
 #include "behaviors/breakfast/customer.hpp"
 #include "behaviors/breakfast/delivery.hpp"
@@ -17,7 +18,7 @@
 #include "behaviors/breakfast/views.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "tests/behaviors/records.hpp"
 
 namespace crema::breakfast::rules_test {
 
@@ -63,13 +64,13 @@ TEST_CASE("breakfast customer: given nothing, when joined, then the customer is 
   const auto e = only<customer_joined>(customers{}.when(join{ann}));
   CHECK(same(e, has_joined));
   const auto after = customers::of(e);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(same(after.state, customer{ann, left{false}, own_number{11}}));
   CHECK_FALSE(customer{}.own_number.has_value());  // one from before there were such numbers is nobody's, also who brings a 0
 }
 
 TEST_CASE("breakfast customer: given a customer, when joined again, then it is refused") {
-  CHECK(conflicts(customers::of(has_joined).when(join{ann})));
+  customers::of(has_joined).when(join{ann}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast customer: given a customer, when replaced, then what was left out is gone") {
@@ -90,7 +91,7 @@ TEST_CASE("breakfast customer: given a customer, when changed, then only what wa
   CHECK(same(only<customer_changed>(past.when(change_customer{new_contact{.age = 0}})),
              customer_changed{customer_facts{"Ann", "010", "Main Street 1", 0}, {11}}));
   CHECK(same(only<customer_changed>(past.when(change_customer{})), customer_changed{ann, {11}}));
-  CHECK(same(past.then(customer_changed{customer_facts{name{"Bea"}, contact{.age = 1}}, {11}}).state,
+  CHECK(same(past.followed_by(customer_changed{customer_facts{name{"Bea"}, contact{.age = 1}}, {11}}).state,
              customer{customer_facts{name{"Bea"}, contact{.age = 1}}, {false}, {11}}));
 }
 
@@ -98,7 +99,7 @@ TEST_CASE("breakfast customer: given a customer, when leaving, then the customer
   const auto e = only<customer_left>(customers::of(has_joined).when(leave{}));
   CHECK(same(e, has_left));
   const auto after = customers::of(has_joined, e);
-  CHECK_FALSE(after.exists);
+  CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
   CHECK_FALSE(archived(customers::of(has_joined).state));
 }
@@ -109,10 +110,10 @@ TEST_CASE("breakfast customer: given a customer, when checked, then it answers w
 
 TEST_CASE("breakfast customer: given nobody or one who has left, then there is nobody to replace, change, check or let go") {
   for (const auto& past : {customers{}, customers::of(has_joined, has_left)}) {
-    CHECK(not_found(past.when(replace_customer{ann})));
-    CHECK(not_found(past.when(change_customer{new_contact{.name = "Bea"}})));
-    CHECK(not_found(past.when(leave{})));
-    CHECK(invalid(past.when(check_customer{}), "customerid"));
+    past.when(replace_customer{ann}).then_rejected(rejection_kind::not_found);
+    past.when(change_customer{new_contact{.name = "Bea"}}).then_rejected(rejection_kind::not_found);
+    past.when(leave{}).then_rejected(rejection_kind::not_found);
+    past.when(check_customer{}).then_rejected(rejection_kind::invalid, "customerid");
   }
 }
 
@@ -154,11 +155,11 @@ TEST_CASE("breakfast foodCatalog: given nothing, when registered, then it is the
   const auto e = only<catalog_registered>(catalogs{}.when(register_catalog{"toast", 100, 2.5_dec}));
   CHECK(same(e, was_registered));
   CHECK(same(catalogs::of(e).state, catalog{"toast", 100, 2.5_dec, false}));
-  CHECK(catalogs::of(e).exists);
+  CHECK(catalogs::of(e).exists());
 }
 
 TEST_CASE("breakfast foodCatalog: given a catalogue, when registered again, then it is refused") {
-  CHECK(conflicts(catalogs::of(was_registered).when(register_catalog{"toast", 100, 2.5_dec})));
+  catalogs::of(was_registered).when(register_catalog{"toast", 100, 2.5_dec}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast foodCatalog: given a catalogue, when replaced, then all of it is new and the change of stock is the difference") {
@@ -180,7 +181,7 @@ TEST_CASE("breakfast foodCatalog: given a catalogue, when removed, then it is go
   const auto e = only<catalog_removed>(catalogs::of(was_registered).when(remove_catalog{}));
   CHECK(same(e, was_removed));
   const auto after = catalogs::of(was_registered, e);
-  CHECK_FALSE(after.exists);
+  CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
   CHECK_FALSE(archived(catalogs::of(was_registered).state));
 }
@@ -189,16 +190,16 @@ TEST_CASE("breakfast foodCatalog: given enough is left, when stock is taken, the
   const auto past = catalogs::of(was_registered);
   const auto e = only<stock_changed>(past.when(take_stock{20, 11}));
   CHECK(same(e, was_taken));
-  CHECK(past.then(e).state.stock == 80);
+  CHECK(past.followed_by(e).state.stock == 80);
   const auto last = only<stock_changed>(past.when(take_stock{100, 11}));
   CHECK(last.stock == 0);
-  CHECK(past.then(last).exists);
-  CHECK(conflicts(past.then(last).when(take_stock{1, 11})));
+  CHECK(past.followed_by(last).exists());
+  past.followed_by(last).when(take_stock{1, 11}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast foodCatalog: given too few are left, when stock is taken, then it is refused with what is left") {
   const auto r = catalogs::of(was_registered).when(take_stock{101, 11});
-  REQUIRE(conflicts(r));
+  r.then_rejected(rejection_kind::conflict);
   CHECK(r.why().detail.find("100") != std::string::npos);
   CHECK(r.why().detail.find("toast") != std::string::npos);
 }
@@ -207,25 +208,25 @@ TEST_CASE("breakfast foodCatalog: given stock was taken, when given back, then i
   const auto past = catalogs::of(was_registered, was_taken);
   const auto e = only<stock_changed>(past.when(give_back_stock{20, 11}));
   CHECK(same(e, stock_changed{{"toast", 100, 2.5_dec, 20, 11}}));
-  const auto set = past.then(only<catalog_changed>(past.when(change_catalog{new_offer{.name = "bagel", .stock = 5}})));
+  const auto set = past.followed_by(only<catalog_changed>(past.when(change_catalog{new_offer{.name = "bagel", .stock = 5}})));
   CHECK(same(only<stock_changed>(set.when(give_back_stock{20, 11})), stock_changed{{"bagel", 25, 2.5_dec, 20, 11}}));
 }
 
 TEST_CASE("breakfast foodCatalog: given no catalogue or a removed one, then nothing can be changed, removed or taken") {
   for (const auto& past : {catalogs{}, catalogs::of(was_registered, was_removed)}) {
-    CHECK(not_found(past.when(replace_catalog{"bagel", 30, 3_dec})));
-    CHECK(not_found(past.when(change_catalog{})));
-    CHECK(not_found(past.when(remove_catalog{})));
-    CHECK(invalid(past.when(take_stock{1, 11}), "foodcaltalogid"));
+    past.when(replace_catalog{"bagel", 30, 3_dec}).then_rejected(rejection_kind::not_found);
+    past.when(change_catalog{}).then_rejected(rejection_kind::not_found);
+    past.when(remove_catalog{}).then_rejected(rejection_kind::not_found);
+    past.when(take_stock{1, 11}).then_rejected(rejection_kind::invalid, "foodcaltalogid");
   }
 }
 
 TEST_CASE("breakfast foodCatalog: given it was removed meanwhile, when stock is given back, then that is noted and it stays removed") {
-  CHECK(nothing_came_of(catalogs{}.when(give_back_stock{20, 11})));
+  catalogs{}.when(give_back_stock{20, 11}).then_nothing();
   const auto past = catalogs::of(was_registered, was_taken, catalog_removed{{"toast", 80, 2.5_dec, 0}});
   const auto e = only<stock_changed>(past.when(give_back_stock{20, 11}));
   CHECK(same(e, stock_changed{{"toast", 100, 2.5_dec, 20, 11}}));
-  CHECK_FALSE(past.then(e).exists);
+  CHECK_FALSE(past.followed_by(e).exists());
 }
 
 TEST_CASE("breakfast foodCatalog: a partial change cannot set anything to null, and its limits hold") {
@@ -285,8 +286,8 @@ TEST_CASE("breakfast order: the amount is the quantity times the price at which 
 }
 
 TEST_CASE("breakfast order: given an order, when placed again, then it is refused") {
-  CHECK(conflicts(orders::of(was_ordered).when(twenty)));
-  CHECK(conflicts(orders::of(was_ordered, was_canceled).when(twenty)));
+  orders::of(was_ordered).when(twenty).then_rejected(rejection_kind::conflict);
+  orders::of(was_ordered, was_canceled).when(twenty).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast order: given an order, when canceled, then it asks its delivery, undone by resuming it") {
@@ -297,16 +298,18 @@ TEST_CASE("breakfast order: given an order, when canceled, then it asks its deli
     CHECK(a.undo.as<resume_delivery>() != nullptr);
     const auto e = only<order_canceled>(past.with(was_stopped).when(cancel_order{}));
     CHECK(same(e, was_canceled));
-    CHECK(past.then(e).exists);
-    CHECK(past.then(e).state.status == delivery_status::canceled);
+    CHECK(past.followed_by(e).exists());
+    CHECK(past.followed_by(e).state.status == delivery_status::canceled);
   }
 }
 
 TEST_CASE("breakfast order: given a canceled order, when canceled again, then nothing changes and nobody is asked") {
-  CHECK(nothing_came_of(orders::of(was_ordered, was_canceled).when(cancel_order{})));
+  orders::of(was_ordered, was_canceled).when(cancel_order{}).then_nothing();
 }
 
-TEST_CASE("breakfast order: given nothing, when canceled, then there is no such order") { CHECK(not_found(orders{}.when(cancel_order{}))); }
+TEST_CASE("breakfast order: given nothing, when canceled, then there is no such order") {
+  orders{}.when(cancel_order{}).then_rejected(rejection_kind::not_found);
+}
 
 TEST_CASE("breakfast order: given an order, when the delivery reports, then its status follows, the same report twice is nothing") {
   auto past = orders::of(was_ordered);
@@ -315,13 +318,13 @@ TEST_CASE("breakfast order: given an order, when the delivery reports, then its 
     CHECK(same(e, order_status_changed{{20, 1, 2, status}}));
     past.take(e);
     CHECK(past.state.status == status);
-    CHECK(nothing_came_of(past.when(note_delivery{status})));
+    past.when(note_delivery{status}).then_nothing();
   }
 }
 
 TEST_CASE("breakfast order: given a canceled order or none, when the delivery reports late, then nothing changes") {
-  CHECK(nothing_came_of(orders::of(was_ordered, was_canceled).when(note_delivery{delivery_status::started})));
-  CHECK(nothing_came_of(orders{}.when(note_delivery{delivery_status::started})));
+  orders::of(was_ordered, was_canceled).when(note_delivery{delivery_status::started}).then_nothing();
+  orders{}.when(note_delivery{delivery_status::started}).then_nothing();
 }
 
 TEST_CASE("breakfast order: the odd names are answered, and the even ones accepted too") {
@@ -352,31 +355,31 @@ TEST_CASE("breakfast pay: given Paid, when approved again, then nothing changes 
 }
 
 TEST_CASE("breakfast pay: given it was canceled, when to be approved, then it is refused") {
-  CHECK(conflicts(pays::of(was_paid, was_refunded).when(to_pay)));
+  pays::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast pay: given it was voided, when to be approved, then it begins afresh") {
   const auto past = pays::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists);
-  CHECK(past.then(only<paid>(past.when(to_pay))).exists);
+  CHECK_FALSE(past.exists());
+  CHECK(past.followed_by(only<paid>(past.when(to_pay))).exists());
 }
 
 TEST_CASE("breakfast pay: given Paid, when voided, then it is gone, when canceled, it is still there") {
   const auto past = pays::of(was_paid);
   const auto voided = only<canceled>(past.when(void_pay{}));
   CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.then(voided).exists);
-  CHECK(archived(past.then(voided).state));
+  CHECK_FALSE(past.followed_by(voided).exists());
+  CHECK(archived(past.followed_by(voided).state));
   const auto refunded = only<canceled>(past.when(cancel_pay{}));
   CHECK(same(refunded, was_refunded));
-  CHECK(past.then(refunded).exists);
-  CHECK(answered(past.then(refunded).state) == R"("orderid":11,"amout":20,"amount":50.0,"status":"Order Canceled-payment")");
+  CHECK(past.followed_by(refunded).exists());
+  CHECK(answered(past.followed_by(refunded).state) == R"("orderid":11,"amout":20,"amount":50.0,"status":"Order Canceled-payment")");
 }
 
 TEST_CASE("breakfast pay: given no payment or one already taken back, when voided or canceled, then nothing changes") {
   for (const auto& past : {pays{}, pays::of(was_paid, was_refunded), pays::of(was_paid, was_voided)}) {
-    CHECK(nothing_came_of(past.when(void_pay{})));
-    CHECK(nothing_came_of(past.when(cancel_pay{})));
+    past.when(void_pay{}).then_nothing();
+    past.when(cancel_pay{}).then_nothing();
   }
 }
 
@@ -399,7 +402,7 @@ TEST_CASE("breakfast delivery: given nothing and autoShip on, when prepared, the
 TEST_CASE("breakfast delivery: given a delivery in any state, when prepared again, then nothing changes") {
   for (const auto& past : {deliveries::of(was_prepared), deliveries::of(was_prepared, was_shipped),
                            deliveries::of(was_prepared, was_shipped, was_delivered), deliveries::of(was_prepared, was_stopped)})
-    for (const bool on : {false, true}) CHECK(nothing_came_of(past.where("autoShip", on).when(prepare_delivery{})));
+    for (const bool on : {false, true}) past.where("autoShip", on).when(prepare_delivery{}).then_nothing();
 }
 
 TEST_CASE("breakfast delivery: Ordered → Delivery Start → Delivery Completed, and the same status twice changes nothing") {
@@ -408,26 +411,26 @@ TEST_CASE("breakfast delivery: Ordered → Delivery Start → Delivery Completed
   CHECK(same(first, was_shipped));
   past.take(first);
   CHECK(past.state.status == delivery_status::started);
-  CHECK(nothing_came_of(past.when(start_delivery{})));
+  past.when(start_delivery{}).then_nothing();
   const auto second = only<delivered>(past.when(complete_delivery{}));
   CHECK(same(second, was_delivered));
   past.take(second);
   CHECK(past.state.status == delivery_status::completed);
-  CHECK(nothing_came_of(past.when(complete_delivery{})));
+  past.when(complete_delivery{}).then_nothing();
 }
 
 TEST_CASE("breakfast delivery: given it was sent by mistake, when put back, then it waits to be sent again") {
   auto past = deliveries::of(was_prepared, was_shipped);
   past.take(only<delivery_put_back>(past.when(put_back_delivery{})));
   CHECK(past.state.status == delivery_status::ordered);
-  CHECK(nothing_came_of(past.when(put_back_delivery{})));
+  past.when(put_back_delivery{}).then_nothing();
   CHECK(same(only<shipped>(past.when(start_delivery{})), was_shipped));
 }
 
 TEST_CASE("breakfast delivery: every other step of the team is refused with what it is and what it cannot become") {
   const auto refused = [](const deliveries& past, const auto& command, std::string_view is, std::string_view to) {
     const auto r = past.when(command);
-    REQUIRE(conflicts(r));
+    r.then_rejected(rejection_kind::conflict);
     CHECK(r.why().detail.find("'" + std::string(is) + "'") != std::string::npos);
     CHECK(r.why().detail.find("'" + std::string(to) + "'") != std::string::npos);
   };
@@ -441,9 +444,9 @@ TEST_CASE("breakfast delivery: every other step of the team is refused with what
 
 TEST_CASE("breakfast delivery: given nothing, or nothing but a cancel that failed, then there is no delivery to start or complete") {
   for (const auto& past : {deliveries{}, deliveries::of(was_stopped_unknown, delivery_resumed{{11, delivery_status::ordered}})}) {
-    CHECK(not_found(past.when(start_delivery{})));
-    CHECK(not_found(past.when(complete_delivery{})));
-    CHECK(not_found(past.when(put_back_delivery{})));
+    past.when(start_delivery{}).then_rejected(rejection_kind::not_found);
+    past.when(complete_delivery{}).then_rejected(rejection_kind::not_found);
+    past.when(put_back_delivery{}).then_rejected(rejection_kind::not_found);
   }
 }
 
@@ -451,31 +454,31 @@ TEST_CASE("breakfast delivery: given it has not arrived, when its order is cance
   for (const auto& past : {deliveries::of(was_prepared), deliveries::of(was_prepared, was_shipped)}) {
     const auto e = only<delivery_canceled>(past.when(cancel_delivery{}));
     CHECK(same(e, was_stopped));
-    const auto after = past.then(e);
-    CHECK(after.exists);
+    const auto after = past.followed_by(e);
+    CHECK(after.exists());
     CHECK(after.state.status == delivery_status::canceled);
     CHECK(same(only_answer<delivery_canceled>(after.when(cancel_delivery{})), was_stopped));
   }
 }
 
 TEST_CASE("breakfast delivery: given it has arrived, when its order is canceled, then it is refused") {
-  CHECK(conflicts(deliveries::of(was_prepared, was_shipped, was_delivered).when(cancel_delivery{})));
+  deliveries::of(was_prepared, was_shipped, was_delivered).when(cancel_delivery{}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("breakfast delivery: given the cancel comes before the delivery is known, then the order's message leaves it canceled") {
   const auto e = only<delivery_canceled>(deliveries{}.when(cancel_delivery{}));
   CHECK(same(e, was_stopped_unknown));
   const auto after = deliveries::of(e).where("autoShip", true);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(after.state.status == delivery_status::canceled);
   const auto noted = after.when(prepare_delivery{});
   REQUIRE(noted.ok());
   REQUIRE(noted->events.size() == 1);
   REQUIRE(noted->timers.size() == 1);
-  const auto known = after.then(as<delivery_ordered>(noted->events[0]));
+  const auto known = after.followed_by(as<delivery_ordered>(noted->events[0]));
   CHECK(known.state.status == delivery_status::canceled);
-  CHECK(nothing_came_of(known.when(prepare_delivery{})));
-  CHECK(nothing_came_of(known.when(start_if_resumed{})));
+  known.when(prepare_delivery{}).then_nothing();
+  known.when(start_if_resumed{}).then_nothing();
 }
 
 TEST_CASE("breakfast delivery: given the order's message met a cancel that failed in the end, then it is not lost") {
@@ -486,22 +489,22 @@ TEST_CASE("breakfast delivery: given the order's message met a cancel that faile
     CHECK(noted->timers.size() == (starts ? 1U : 0U));
     past.take(as<delivery_ordered>(noted->events.at(0)));
     past.take(only<delivery_resumed>(past.when(resume_delivery{})));
-    CHECK(past.exists);
+    CHECK(past.exists());
     CHECK(past.state.status == delivery_status::ordered);
     CHECK(same(only<shipped>(past.when(start_if_resumed{})), was_shipped));
-    CHECK(nothing_came_of(past.then(was_shipped).when(start_if_resumed{})));
+    past.followed_by(was_shipped).when(start_if_resumed{}).then_nothing();
   }
 }
 
 TEST_CASE("breakfast delivery: given a cancel that failed after all, when resumed, then it is what it was before") {
   for (const auto& past : {deliveries::of(was_prepared), deliveries::of(was_prepared, was_shipped)}) {
-    const auto stopped = past.then(only<delivery_canceled>(past.when(cancel_delivery{})));
+    const auto stopped = past.followed_by(only<delivery_canceled>(past.when(cancel_delivery{})));
     const auto e = only<delivery_resumed>(stopped.when(resume_delivery{}));
     CHECK(e.status == past.state.status);
-    const auto after = stopped.then(e);
-    CHECK(after.exists);
+    const auto after = stopped.followed_by(e);
+    CHECK(after.exists());
     CHECK(after.state.status == past.state.status);
-    CHECK(nothing_came_of(after.when(resume_delivery{})));
+    after.when(resume_delivery{}).then_nothing();
     CHECK(same(only<delivery_canceled>(after.when(cancel_delivery{})), was_stopped));
   }
 }
@@ -511,12 +514,12 @@ TEST_CASE(
     "it") {
   auto past = deliveries::of(was_stopped_unknown).where("autoShip", false);
   past.take(only<delivery_resumed>(past.when(resume_delivery{})));
-  CHECK_FALSE(past.exists);
+  CHECK_FALSE(past.exists());
   CHECK(archived(past.state));
-  CHECK(nothing_came_of(past.when(resume_delivery{})));
+  past.when(resume_delivery{}).then_nothing();
   CHECK(same(only<delivery_canceled>(past.when(cancel_delivery{})), was_stopped_unknown));
   past.take(only<delivery_ordered>(past.when(prepare_delivery{})));
-  CHECK(past.exists);
+  CHECK(past.exists());
   CHECK(past.state.status == delivery_status::ordered);
 }
 
@@ -529,9 +532,9 @@ TEST_CASE("breakfast delivery: what a cancel that came first says is still said 
 }
 
 TEST_CASE("breakfast delivery: given nothing or no cancel, when resumed, then nothing changes") {
-  CHECK(nothing_came_of(deliveries{}.when(resume_delivery{})));
-  CHECK(nothing_came_of(deliveries::of(was_prepared, was_shipped).when(resume_delivery{})));
-  CHECK(nothing_came_of(deliveries::of(was_prepared, was_shipped, was_delivered).when(resume_delivery{})));
+  deliveries{}.when(resume_delivery{}).then_nothing();
+  deliveries::of(was_prepared, was_shipped).when(resume_delivery{}).then_nothing();
+  deliveries::of(was_prepared, was_shipped, was_delivered).when(resume_delivery{}).then_nothing();
 }
 
 TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at the order") {
@@ -588,7 +591,7 @@ TEST_CASE("breakfast: an order is never gone, everything else can be") {
 }
 
 TEST_CASE("breakfast myOrders: an order's row follows its delivery") {
-  shown<my_order> page(breakfast::breakfast(), "myOrder");
+  projection<my_order> page(breakfast::breakfast(), "myOrder");
   page.take(was_ordered);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, {}}));
   page.take(was_prepared);
@@ -601,7 +604,7 @@ TEST_CASE("breakfast myOrders: an order's row follows its delivery") {
 }
 
 TEST_CASE("breakfast myOrders: a canceled order's row stays, canceled, a delivery without an order makes none") {
-  shown<my_order> page(breakfast::breakfast(), "myOrder");
+  projection<my_order> page(breakfast::breakfast(), "myOrder");
   page.take(was_ordered).take(was_stopped_unknown);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, 11, delivery_status::canceled}));
   page.take(was_prepared, 12).take(was_shipped, 12).take(was_delivered, 12).take(was_stopped, 12);
@@ -610,7 +613,7 @@ TEST_CASE("breakfast myOrders: a canceled order's row stays, canceled, a deliver
 }
 
 TEST_CASE("breakfast foodCatalogViews: a catalogue's row adds up what its stock changed by") {
-  shown<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
+  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);
   CHECK(same(page.row(), catalog_view{11, "toast", 100, 2.5_dec}));
   page.take(was_taken);
@@ -623,7 +626,7 @@ TEST_CASE("breakfast foodCatalogViews: a catalogue's row adds up what its stock 
 }
 
 TEST_CASE("breakfast foodCatalogViews: given an order's chain is still open, when another takes stock, then only what counts is shown") {
-  shown<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
+  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);
   page.take(stock_changed{{"toast", 75, 2.5_dec, -5, 11}});  // after 20 were taken by a chain that is still open
   CHECK(page.row().stock == 95);
@@ -634,7 +637,7 @@ TEST_CASE("breakfast foodCatalogViews: given an order's chain is still open, whe
 TEST_CASE(
     "breakfast foodCatalogViews: given the catalogue was changed while an order's chain was open, when the chain counts, then the change "
     "stays") {
-  shown<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
+  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);
   page.take(catalog_changed{{"bagel", 50, 3_dec, -30}});  // set to 50 after 20 of 100 were taken
   page.take(was_taken);                                   // recorded before, with the old name and price; shown only now
@@ -642,7 +645,7 @@ TEST_CASE(
 }
 
 TEST_CASE("breakfast foodCatalogViews: a removed catalogue's row goes, and stock that comes late does not bring it back") {
-  shown<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
+  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered, 1).take(was_registered, 2).take(was_removed, 1);
   CHECK(page.size() == 1);
   page.take(was_taken, 1);

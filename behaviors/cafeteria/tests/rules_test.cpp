@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "core/codec.hpp"
-#include "tests/behaviors/given_when_then.hpp"
 
 namespace crema::cafeteria::rules_test {
 
@@ -24,19 +24,19 @@ constexpr timestamp mar_2021{1614556800000};  // 2021-03-01T00:00:00Z
 const std::string phone = "01033132570";
 
 const place_order two_coffees{phone, "coffee", 2, 1000};
-const auto was_ordered = compose<ordered>(two_coffees, create_time{feb_2021}, status{order_status::ordered});
+const auto was_ordered = compose<ordered>(two_coffees, create_time{default_time}, status{order_status::ordered});
 const auto was_canceled = compose<order_canceled>(was_ordered, status{order_status::order_canceled}, cancel_attempt{1});
 const auto was_reverted = compose<order_cancel_reverted>(was_ordered);
 
 const auto pay = compose<approve_payment>(order_id{11}, two_coffees);
 const auto was_paid =
-    compose<payment_approved>(pay, yyyymm{"202102"}, day_of_month{25}, create_time{feb_2021}, status{payment_status::payment_approved});
+    compose<payment_approved>(pay, yyyymm{"202102"}, day_of_month{25}, create_time{default_time}, status{payment_status::payment_approved});
 const auto was_refunded = compose<payment_canceled>(was_paid, status{payment_status::payment_canceled}, voided{false});
 const auto was_voided = compose<payment_canceled>(was_refunded, voided{true});
 
 const auto brew = compose<make_drink>(pay);
 const auto stop_it = compose<cancel_drink>(pay, cancel_attempt{1});
-const auto was_queued = compose<drink_ordered>(brew, create_time{feb_2021}, status{drink_status::payment_approved});
+const auto was_queued = compose<drink_ordered>(brew, create_time{default_time}, status{drink_status::payment_approved});
 const auto was_receipted = compose<receipted>(was_queued, status{drink_status::receipted});
 const auto was_made = compose<made>(was_queued, status{drink_status::made});
 const auto was_put_back = compose<put_back>(was_queued);
@@ -95,15 +95,17 @@ TEST_CASE("order: given nothing, when placed and paid, then it is Ordered") {
   CHECK(e.product_name == "coffee");
   CHECK(e.qty == 2);
   CHECK(e.amt == 1000);
-  CHECK(e.create_time == feb_2021);
+  CHECK(e.create_time == default_time);
   CHECK(orders::of(e).state.status == order_status::ordered);
 }
 
 TEST_CASE("order: given an order, when placed again, then it is refused") {
-  CHECK(conflicts(orders::of(was_ordered).with(was_paid).when(two_coffees)));
+  orders::of(was_ordered).with(was_paid).when(two_coffees).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("order: given nothing, when canceled, then there is no such order") { CHECK(not_found(orders{}.when(cancel_order{}))); }
+TEST_CASE("order: given nothing, when canceled, then there is no such order") {
+  orders{}.when(cancel_order{}).then_rejected(rejection_kind::not_found);
+}
 
 TEST_CASE("order: given an order, when canceled, then it is OrderCanceled by its first attempt") {
   const auto e = only<order_canceled>(orders::of(was_ordered).when(cancel_order{}));
@@ -113,7 +115,7 @@ TEST_CASE("order: given an order, when canceled, then it is OrderCanceled by its
 }
 
 TEST_CASE("order: given a canceled order, when canceled again, then nothing changes and that is a success") {
-  CHECK(nothing_came_of(orders::of(was_ordered, was_canceled).when(cancel_order{})));
+  orders::of(was_ordered, was_canceled).when(cancel_order{}).then_nothing();
 }
 
 TEST_CASE("order: given a canceled order, when its cancel failed, then the order is Ordered again") {
@@ -129,13 +131,13 @@ TEST_CASE("order: given a failed cancel, when canceled again, then it is a new a
 TEST_CASE("order: given a second cancel, when the first one's failure comes late, then the second stands") {
   auto second = was_canceled;
   second.cancel_attempt = 2;
-  CHECK(nothing_came_of(orders::of(was_ordered, was_canceled, was_reverted, second).when(revert_cancel{11, 1})));
+  orders::of(was_ordered, was_canceled, was_reverted, second).when(revert_cancel{11, 1}).then_nothing();
 }
 
 TEST_CASE("order: given an order that stands or none, when a cancel is reverted, then nothing changes") {
-  CHECK(nothing_came_of(orders::of(was_ordered).when(revert_cancel{11, 0})));
-  CHECK(nothing_came_of(orders::of(was_ordered, was_canceled, was_reverted).when(revert_cancel{11, 1})));
-  CHECK(nothing_came_of(orders{}.when(revert_cancel{11, 1})));
+  orders::of(was_ordered).when(revert_cancel{11, 0}).then_nothing();
+  orders::of(was_ordered, was_canceled, was_reverted).when(revert_cancel{11, 1}).then_nothing();
+  orders{}.when(revert_cancel{11, 1}).then_nothing();
 }
 
 TEST_CASE("payment: given nothing, when to be approved, then it asks to count the sale of this month, undone by uncounting it as void") {
@@ -171,37 +173,37 @@ TEST_CASE("payment: given a shop in Seoul, when paid at half past eight on the f
   constexpr timestamp half_an_hour_to_february{1612135800000};  // in UTC
   const auto early = payments{}.at(half_an_hour_to_february);
   CHECK(as<count_sale>(asked(early.when(pay)).command).yyyymm == "202101");
-  CHECK(as<count_sale>(asked(early.where_clocks_are_ahead(std::chrono::hours(9)).when(pay)).command).yyyymm == "202102");
+  CHECK(as<count_sale>(asked(early.ahead_of_utc(std::chrono::hours(9)).when(pay)).command).yyyymm == "202102");
 }
 
 TEST_CASE("payment: given the month turns between asking and approving, then the payment keeps the month that was counted") {
   auto late = payments{}.with(was_counted);
-  late.now = mar_2021;
+  late = late.at(mar_2021);
   CHECK(only<payment_approved>(late.when(pay)).yyyymm == "202102");
 }
 
 TEST_CASE("payment: given an approved payment, when approved again, then nothing changes and the first approval is the answer") {
   const auto r = payments::of(was_paid).when(pay);
-  REQUIRE(nothing_came_of(r));
+  r.then_nothing();
   const auto* answer = r->answer.as<payment_approved>();
   REQUIRE(answer != nullptr);
   CHECK(answer->order_id == 11);
   CHECK(answer->yyyymm == "202102");
-  CHECK(answer->create_time == feb_2021);
+  CHECK(answer->create_time == default_time);
 }
 
 TEST_CASE("payment: given a canceled payment, when to be approved, then it is refused") {
-  CHECK(conflicts(payments::of(was_paid, was_refunded).when(pay)));
+  payments::of(was_paid, was_refunded).when(pay).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("payment: given a voided payment, when to be approved, then it begins afresh") {
   const auto past = payments::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists);
+  CHECK_FALSE(past.exists());
   REQUIRE(past.when(pay).ok());
   CHECK(past.when(pay)->asks.size() == 1);
   auto again = past;
   again.take(only<payment_approved>(past.with(was_counted).when(pay)));
-  CHECK(again.exists);
+  CHECK(again.exists());
   CHECK(again.state.status == payment_status::payment_approved);
 }
 
@@ -210,44 +212,44 @@ TEST_CASE("payment: given an approved payment, when voided, then it is canceled 
   CHECK(e.voided);
   CHECK(e.yyyymm == "202102");
   CHECK(e.amt == 1000);
-  CHECK_FALSE(payments::of(was_paid, e).exists);
+  CHECK_FALSE(payments::of(was_paid, e).exists());
 }
 
 TEST_CASE("payment: given an approved payment, when canceled, then it is PaymentCanceled and still there") {
   const auto e = only<payment_canceled>(payments::of(was_paid).when(cancel_payment{11}));
   CHECK_FALSE(e.voided);
   CHECK(e.yyyymm == "202102");
-  CHECK(payments::of(was_paid, e).exists);
+  CHECK(payments::of(was_paid, e).exists());
   CHECK(payments::of(was_paid, e).state.status == payment_status::payment_canceled);
 }
 
 TEST_CASE("payment: given no payment or one already taken back, when voided or canceled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    CHECK(nothing_came_of(past.when(void_payment{11})));
-    CHECK(nothing_came_of(past.when(cancel_payment{11})));
+    past.when(void_payment{11}).then_nothing();
+    past.when(cancel_payment{11}).then_nothing();
   }
 }
 
 TEST_CASE("drink: given nothing, when the payment is approved, then the barista knows it") {
   const auto e = only<drink_ordered>(drinks{}.when(brew));
   CHECK(e.order_id == 11);
-  CHECK(e.create_time == feb_2021);
+  CHECK(e.create_time == default_time);
   CHECK(drinks::of(e).state.status == drink_status::payment_approved);
 }
 
 TEST_CASE("drink: given a drink in any state, when made known again, then nothing changes") {
   for (const auto& past : {drinks::of(was_queued), drinks::of(was_queued, was_receipted), drinks::of(was_queued, was_receipted, was_made),
                            drinks::of(was_queued, was_stopped), drinks::of(was_stopped)})
-    CHECK(nothing_came_of(past.when(brew)));
+    past.when(brew).then_nothing();
 }
 
 TEST_CASE("drink: PaymentApproved → Receipted → Made, and the same status twice changes nothing") {
   const auto first = only<receipted>(drinks::of(was_queued).when(receipt_drink{}));
   CHECK(drinks::of(was_queued, first).state.status == drink_status::receipted);
-  CHECK(nothing_came_of(drinks::of(was_queued, first).when(receipt_drink{})));
+  drinks::of(was_queued, first).when(receipt_drink{}).then_nothing();
   const auto second = only<made>(drinks::of(was_queued, first).when(finish_drink{}));
   CHECK(drinks::of(was_queued, first, second).state.status == drink_status::made);
-  CHECK(nothing_came_of(drinks::of(was_queued, first, second).when(finish_drink{})));
+  drinks::of(was_queued, first, second).when(finish_drink{}).then_nothing();
 }
 
 TEST_CASE("drink: given it was started by mistake, when put back, then it waits to be started as if it never had been") {
@@ -257,7 +259,7 @@ TEST_CASE("drink: given it was started by mistake, when put back, then it waits 
   auto after = past;
   after.take(e);
   CHECK(after.state.status == drink_status::payment_approved);
-  CHECK(nothing_came_of(after.when(put_back_drink{})));
+  after.when(put_back_drink{}).then_nothing();
   CHECK(only<receipted>(after.when(receipt_drink{})).order_id == 11);
   CHECK(only<drink_canceled>(after.when(stop_it)).was_known);
 }
@@ -265,7 +267,7 @@ TEST_CASE("drink: given it was started by mistake, when put back, then it waits 
 TEST_CASE("drink: given a cancel came too late, when the drink is put back, then that cancel stays refused, and a new one is in time") {
   const auto past = drinks::of(was_queued, was_receipted, was_too_late, was_put_back);
   REQUIRE(past.state.status == drink_status::payment_approved);
-  CHECK(nothing_came_of(past.when(stop_it)));
+  past.when(stop_it).then_nothing();
   auto again = stop_it;
   again.cancel_attempt = 2;
   CHECK(only<drink_canceled>(past.when(again)).was_known);
@@ -277,33 +279,33 @@ TEST_CASE("drink: given a made drink, when handed over, then nothing is left to 
   auto after = past;
   after.take(e);
   CHECK(after.state.status == drink_status::handed_over);
-  CHECK(nothing_came_of(after.when(hand_over_drink{})));
-  CHECK(conflicts(after.when(receipt_drink{})));
-  CHECK(conflicts(after.when(finish_drink{})));
-  CHECK(conflicts(after.when(put_back_drink{})));
+  after.when(hand_over_drink{}).then_nothing();
+  after.when(receipt_drink{}).then_rejected(rejection_kind::conflict);
+  after.when(finish_drink{}).then_rejected(rejection_kind::conflict);
+  after.when(put_back_drink{}).then_rejected(rejection_kind::conflict);
   CHECK(only<cancel_failed>(after.when(stop_it)).status == drink_status::handed_over);
 }
 
 TEST_CASE("drink: every other step of the barista is refused with a sentence") {
-  CHECK(conflicts(drinks::of(was_queued, was_receipted, was_made).when(put_back_drink{})));
-  CHECK(conflicts(drinks::of(was_queued, was_stopped).when(put_back_drink{})));
-  CHECK(not_found(drinks{}.when(put_back_drink{})));
+  drinks::of(was_queued, was_receipted, was_made).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
+  drinks::of(was_queued, was_stopped).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
+  drinks{}.when(put_back_drink{}).then_rejected(rejection_kind::not_found);
   for (const auto& past : {drinks::of(was_queued), drinks::of(was_queued, was_receipted), drinks::of(was_queued, was_stopped)})
-    CHECK(conflicts(past.when(hand_over_drink{})));
-  CHECK(not_found(drinks{}.when(hand_over_drink{})));
-  CHECK(conflicts(drinks::of(was_queued).when(finish_drink{})));
-  CHECK(conflicts(drinks::of(was_queued, was_receipted, was_made).when(receipt_drink{})));
-  CHECK(conflicts(drinks::of(was_queued, was_stopped).when(receipt_drink{})));
-  CHECK(conflicts(drinks::of(was_queued, was_stopped).when(finish_drink{})));
-  CHECK(not_found(drinks{}.when(receipt_drink{})));
-  CHECK(not_found(drinks{}.when(finish_drink{})));
+    past.when(hand_over_drink{}).then_rejected(rejection_kind::conflict);
+  drinks{}.when(hand_over_drink{}).then_rejected(rejection_kind::not_found);
+  drinks::of(was_queued).when(finish_drink{}).then_rejected(rejection_kind::conflict);
+  drinks::of(was_queued, was_receipted, was_made).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
+  drinks::of(was_queued, was_stopped).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
+  drinks::of(was_queued, was_stopped).when(finish_drink{}).then_rejected(rejection_kind::conflict);
+  drinks{}.when(receipt_drink{}).then_rejected(rejection_kind::not_found);
+  drinks{}.when(finish_drink{}).then_rejected(rejection_kind::not_found);
 }
 
 TEST_CASE("drink: given a drink nobody has started, when its order is canceled, then it is DrinkCanceled") {
   const auto e = only<drink_canceled>(drinks::of(was_queued).when(stop_it));
   CHECK(e.was_known);
   CHECK(drinks::of(was_queued, e).state.status == drink_status::drink_canceled);
-  CHECK(nothing_came_of(drinks::of(was_queued, e).when(stop_it)));
+  drinks::of(was_queued, e).when(stop_it).then_nothing();
 }
 
 TEST_CASE("drink: given a receipted or made drink, when its order is canceled, then the cancel fails and the drink stays") {
@@ -314,7 +316,7 @@ TEST_CASE("drink: given a receipted or made drink, when its order is canceled, t
     auto after = past;
     after.take(e);
     CHECK(after.state.status == past.state.status);
-    CHECK(nothing_came_of(after.when(stop_it)));
+    after.when(stop_it).then_nothing();
     auto again = stop_it;
     again.cancel_attempt = 2;
     CHECK(only<cancel_failed>(after.when(again)).cancel_attempt == 2);
@@ -327,8 +329,8 @@ TEST_CASE("drink: given the cancel comes before the drink is known, then the dri
   CHECK(e.order_id == 11);
   CHECK(e.product_name == "coffee");
   const auto after = drinks::of(e);
-  CHECK(after.exists);
-  CHECK(nothing_came_of(after.when(brew)));
+  CHECK(after.exists());
+  after.when(brew).then_nothing();
   CHECK(after.state.phone_number == phone);
 }
 
@@ -344,16 +346,16 @@ TEST_CASE("sale: given nothing, when an order is counted, then the sum is its am
 TEST_CASE("sale: given a sum, when an order is canceled, then the amount is taken off and the sale stays, at zero too") {
   const auto e = only<sale_uncounted>(sales::of(was_counted).when(uncount));
   CHECK(e.sum_amt == 0);
-  CHECK(sales::of(was_counted, e).exists);
+  CHECK(sales::of(was_counted, e).exists());
 }
 
 TEST_CASE("sale: given only an order whose chain failed, when uncounted, then no sale remains") {
   const auto e = only<sale_uncounted>(sales::of(was_counted).when(uncount_void));
-  CHECK_FALSE(sales::of(was_counted, e).exists);
+  CHECK_FALSE(sales::of(was_counted, e).exists());
   auto again = sales::of(was_counted, e);
-  CHECK(nothing_came_of(again.when(uncount_void)));
+  again.when(uncount_void).then_nothing();
   again.take(only<sale_counted>(again.when(count)));
-  CHECK(again.exists);
+  CHECK(again.exists());
   CHECK(again.state.sum_amt == 1000);
 }
 
@@ -361,18 +363,18 @@ TEST_CASE("sale: given an order that stands, when another one's chain fails, the
   auto both = sales::of(was_counted);
   both.take(only<sale_counted>(both.when(count)));
   both.take(only<sale_uncounted>(both.when(uncount_void)));
-  CHECK(both.exists);
+  CHECK(both.exists());
   CHECK(both.state.sum_amt == 1000);
 }
 
 TEST_CASE("sale: an order without a price makes a sale of zero, which is there") {
   const auto e = only<sale_counted>(sales{}.when(count_sale{11, phone, "water", "202102", 0}));
-  CHECK(sales::of(e).exists);
+  CHECK(sales::of(e).exists());
 }
 
 TEST_CASE("sale: nothing is taken from a sale that is not there, and never more than there is") {
-  CHECK(nothing_came_of(sales{}.when(uncount)));
-  CHECK(conflicts(sales::of(was_counted).when(uncount_sale{12, phone, "tea", "202102", 1001, false})));
+  sales{}.when(uncount).then_nothing();
+  sales::of(was_counted).when(uncount_sale{12, phone, "tea", "202102", 1001, false}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("sale: the sum is never wrapped") {
@@ -380,7 +382,7 @@ TEST_CASE("sale: the sum is never wrapped") {
   full.sum_amt = sum_amt_max - 1000;
   CHECK(only<sale_counted>(sales::of(full).when(count)).sum_amt == sum_amt_max);
   full.sum_amt += 1;
-  CHECK(conflicts(sales::of(full).when(count)));
+  sales::of(full).when(count).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("sale: two pairs of phone and month never share a key") {

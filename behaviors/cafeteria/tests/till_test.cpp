@@ -1,13 +1,14 @@
 // What a shop needs beside the original: a menu, its own days, and a report.
 #include <catch2/catch.hpp>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/menu.hpp"
 #include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "behaviors/cafeteria/shop.hpp"
 #include "core/stored.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "tests/behaviors/records.hpp"
 
 namespace crema::cafeteria::till_test {
 
@@ -19,7 +20,7 @@ namespace {
 
 const product latte{"latte", 4500, false, false}, mocha{"mocha", 5000, true, false};
 
-result<outcome> ordering(const char* name, std::int64_t how_many, std::int64_t amount, const product& first = latte) {
+decision ordering(const char* name, std::int64_t how_many, std::int64_t amount, const product& first = latte) {
   return history<order>{}.beside(first).beside(mocha).when(place_order{"01012345678", name, how_many, amount});
 }
 
@@ -31,7 +32,7 @@ timestamp utc(std::string_view text) {
 
 payment_approved paid(const char* name, std::int32_t day, std::int64_t amount) {
   return compose<payment_approved>(payment_approved{}, product_name{name}, qty{2}, amt{amount}, yyyymm{"202102"}, day_of_month{day},
-                                   create_time{feb_2021});
+                                   create_time{default_time});
 }
 
 }  // namespace
@@ -43,19 +44,19 @@ TEST_CASE("menu: given a menu, when an order has its price, then the payment is 
 TEST_CASE("menu: given a menu, when an order has another amount, then it is told the right one") {
   for (const auto amount : {0, 4500, 8999, 9001}) {
     const auto refused = ordering("latte", 2, amount);
-    REQUIRE(invalid(refused, "amt"));
+    refused.then_rejected(rejection_kind::invalid, "amt");
     CHECK_THAT(refused.why().detail, StartsWith("Field 'amt' must be 9000:"));
   }
 }
 
 TEST_CASE("menu: what is not on it, sold out, or beyond the highest amount cannot be ordered") {
   const auto misspelt = ordering("Latte", 1, 4500);
-  REQUIRE(invalid(misspelt, "productName"));
+  misspelt.then_rejected(rejection_kind::invalid, "productName");
   CHECK_THAT(misspelt.why().detail, EndsWith("Did you mean 'latte'?"));
-  CHECK(conflicts(ordering("mocha", 1, 5000)));
+  ordering("mocha", 1, 5000).then_rejected(rejection_kind::conflict);
   const product gold{"gold", amt_max, false, false};
   CHECK(ordering("gold", 1, amt_max, gold).ok());
-  CHECK(invalid(ordering("gold", qty_max, amt_max, gold), "qty"));
+  ordering("gold", qty_max, amt_max, gold).then_rejected(rejection_kind::invalid, "qty");
 }
 
 TEST_CASE("menu: given an order that is paid, when the price has changed meanwhile, then the order stands") {
@@ -65,21 +66,22 @@ TEST_CASE("menu: given an order that is paid, when the price has changed meanwhi
 
 TEST_CASE("menu: a name is on it once, and it takes products up to its limit") {
   const auto menu = history<product>{}.where("menu.productsMax", std::int64_t{2}).beside(latte);
-  CHECK(conflicts(menu.when(add_product{"latte", 1, false})));
+  menu.when(add_product{"latte", 1, false}).then_rejected(rejection_kind::conflict);
   CHECK(only<product_added>(menu.when(add_product{"tea", 3000, false})).price == 3000);
-  CHECK(conflicts(menu.beside(mocha).when(add_product{"tea", 3000, false})));
+  menu.beside(mocha).when(add_product{"tea", 3000, false}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("menu: a change leaves what it does not name, and a removed product is gone") {
   const auto added = history<product>::of(compose<product_added>(mocha));
   CHECK(same(only<product_changed>(added.when(change_product{0, std::nullopt})), product_changed{"mocha", 0, true}));
   CHECK(same(only<product_changed>(added.when(change_product{std::nullopt, false})), product_changed{"mocha", 5000, false}));
-  CHECK(nothing_came_of(added.when(change_product{5000, true})));
-  CHECK_FALSE(added.then(only<product_removed>(added.when(remove_product{}))).exists);
+  added.when(change_product{5000, true}).then_nothing();
+  CHECK_FALSE(added.followed_by(only<product_removed>(added.when(remove_product{}))).exists());
 }
 
 TEST_CASE("shop: its own time zone counts before the node's, and a day stays within the month that was counted") {
-  const auto in_seoul = history<payment>{}.beside(shop{"Asia/Seoul"}).at(utc("2021-01-31T23:30:00Z"));
+  const auto in_seoul =
+      history<payment>{}.beside(shop{"Asia/Seoul"}).ahead_of_utc(std::chrono::hours(9), "Asia/Seoul").at(utc("2021-01-31T23:30:00Z"));
   const auto counted_in = [&](const char* month) {
     return only<payment_approved>(in_seoul.with(compose<sale_counted>(sale_counted{}, yyyymm{month})).when(approve_payment{})).day_of_month;
   };
@@ -91,7 +93,7 @@ TEST_CASE("shop: its own time zone counts before the node's, and a day stays wit
 }
 
 TEST_CASE("report: a row has one product of one day, and a cancel counts on the day of its order") {
-  shown<daily_sale> report(cafeteria(), "dailySale");
+  projection<daily_sale> report(cafeteria(), "dailySale");
   report.take(paid("latte", 1, 900)).take(paid("latte", 2, 50)).take(paid("latte", 1, 800)).take(paid("tea", 0, 7));
   report.take(compose<payment_canceled>(paid("latte", 1, 900), voided{false}));
   REQUIRE(report.size() == 3);
@@ -118,10 +120,10 @@ TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is n
 TEST_CASE("shop: given an order, then the currency stays, whether the shop or the setting has named it") {
   const set_up_shop in_won{"Asia/Seoul", "KRW"}, in_euros{"Asia/Seoul", "EUR"}, zone_only{"Asia/Seoul"};
   history<shop> by_setting;
-  by_setting.currency = "KRW";
+  by_setting = by_setting.in_currency("KRW");
   for (const auto& past : {history<shop>::of(compose<shop_set_up>(in_won)), by_setting}) {
     CHECK(only<shop_set_up>(past.when(in_euros)).currency == "EUR");
-    CHECK(conflicts(past.beside(order{}).when(in_euros)));
+    past.beside(order{}).when(in_euros).then_rejected(rejection_kind::conflict);
     CHECK(only<shop_set_up>(past.beside(order{}).when(in_won)).currency == "KRW");
   }
   CHECK(by_setting.beside(order{}).when(zone_only).ok());
@@ -129,7 +131,7 @@ TEST_CASE("shop: given an order, then the currency stays, whether the shop or th
 }
 
 TEST_CASE("shop: given a currency, when it is left out, then that is refused") {
-  CHECK(invalid(history<shop>::of(shop_set_up{std::nullopt, "KRW"}).when(set_up_shop{"Asia/Seoul"}), "currency"));
+  history<shop>::of(shop_set_up{std::nullopt, "KRW"}).when(set_up_shop{"Asia/Seoul"}).then_rejected(rejection_kind::invalid, "currency");
 }
 
 }  // namespace crema::cafeteria::till_test

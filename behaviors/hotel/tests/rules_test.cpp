@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
 #include "behaviors/hotel/calendar.hpp"
@@ -16,7 +17,7 @@
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
 #include "core/json.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "tests/behaviors/records.hpp"
 
 namespace crema::hotel::rules_test {
 
@@ -56,7 +57,7 @@ const payment_canceled was_refunded{{11, 1, 10, 20, 1000, may_5, may_8, pay_stat
 const payment_canceled was_voided{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::canceled, true}};
 
 const stay_reserved was_reserved{1, 11, may_5, may_8, {20210225}};
-const notified was_notified{{11, "guest 10", "Hello Your booking is made", feb_2021}};
+const notified was_notified{{11, "guest 10", "Hello Your booking is made", default_time}};
 
 reserve_stay stay_of(std::int64_t booking, calendar_date from, calendar_date to) { return {1, booking, from, to}; }
 
@@ -75,20 +76,22 @@ TEST_CASE("hotel room: given nothing, when registered, then it is Registered as 
 }
 
 TEST_CASE("hotel room: given a room, registered or removed, when registered again, then it is refused") {
-  CHECK(conflicts(rooms::of(was_registered).when(register_room{1500, 20, "Sea view"})));
-  CHECK(conflicts(rooms::of(was_registered, was_removed).when(register_room{1500, 20, "Sea view"})));
+  rooms::of(was_registered).when(register_room{1500, 20, "Sea view"}).then_rejected(rejection_kind::conflict);
+  rooms::of(was_registered, was_removed).when(register_room{1500, 20, "Sea view"}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("hotel room: given a room, when removed, then it is Removed and still readable, twice is nothing") {
   const auto e = only<room_removed>(rooms::of(was_registered).when(remove_room{}));
   CHECK(same(e, was_removed));
   const auto after = rooms::of(was_registered, e);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(same_facts(after.state, was_removed));
-  CHECK(nothing_came_of(after.when(remove_room{})));
+  after.when(remove_room{}).then_nothing();
 }
 
-TEST_CASE("hotel room: given nothing, when removed, then there is no such room") { CHECK(not_found(rooms{}.when(remove_room{}))); }
+TEST_CASE("hotel room: given nothing, when removed, then there is no such room") {
+  rooms{}.when(remove_room{}).then_rejected(rejection_kind::not_found);
+}
 
 TEST_CASE("hotel room: given a room, when checked, then it answers what it is and changes nothing") {
   for (const bool required : {false, true})
@@ -97,12 +100,15 @@ TEST_CASE("hotel room: given a room, when checked, then it answers what it is an
 
 TEST_CASE("hotel room: given a removed room, when checked, then the booking's roomId is refused") {
   for (const bool required : {false, true})
-    CHECK(invalid(rooms::of(was_registered, was_removed).where("requireRoom", required).when(check_room{}), "roomId"));
+    rooms::of(was_registered, was_removed)
+        .where("requireRoom", required)
+        .when(check_room{})
+        .then_rejected(rejection_kind::invalid, "roomId");
 }
 
 TEST_CASE("hotel room: given a room was never registered, when checked, then it is nobody's, and refused where a room is required") {
   CHECK_FALSE(only_answer<room_registered>(rooms{}.where("requireRoom", false).when(check_room{})).host_id.has_value());
-  CHECK(invalid(rooms{}.where("requireRoom", true).when(check_room{}), "roomId"));
+  rooms{}.where("requireRoom", true).when(check_room{}).then_rejected(rejection_kind::invalid, "roomId");
 }
 
 TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it asks for the payment, undone by voiding it") {
@@ -117,7 +123,7 @@ TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it ask
 TEST_CASE("hotel book: given it is paid, when placed, then it is Booked under its own number") {
   const auto e = only<booked>(at_the_desk().with(was_paid).when(three_nights));
   CHECK(same(e, was_booked));
-  CHECK(same_facts(at_the_desk().then(e).state, was_booked));
+  CHECK(same_facts(at_the_desk().followed_by(e).state, was_booked));
 }
 
 TEST_CASE("hotel book: given a bookId, when placed, then payment and booking carry it") {
@@ -161,31 +167,31 @@ TEST_CASE("hotel book: given a guest's token, when placed, then price and host c
   CHECK((pay.price == 4500 && pay.host_id == 20));
   CHECK((e.price == 4500 && e.host_id == 20));
   CHECK_FALSE(only<booked>(at_the_desk().with(was_paid).when(c)).host_id.has_value());
-  CHECK(invalid(desk.with(room_registered{{price_max}}).when(c), "endDate"));
+  desk.with(room_registered{{price_max}}).when(c).then_rejected(rejection_kind::invalid, "endDate");
 }
 
 TEST_CASE("hotel book: given a guest's token, then the room must be registered, the stay must be to come, and bookId is refused") {
   const auto check = as<check_room>(asked(guest_asks().when(by_a_guest())).command);
-  CHECK(invalid(rooms{}.where("requireRoom", false).when(check), "roomId"));
+  rooms{}.where("requireRoom", false).when(check).then_rejected(rejection_kind::invalid, "roomId");
   auto c = by_a_guest();
   c.start_date = {20210225};
   CHECK(guest_asks().when(c).ok());
   c.start_date = {20210224};
-  CHECK(invalid(guest_asks().when(c), "startDate"));
+  guest_asks().when(c).then_rejected(rejection_kind::invalid, "startDate");
   c = by_a_guest();
   c.book_id = 4711;
-  CHECK(invalid(guest_asks().when(c), "bookId"));
+  guest_asks().when(c).then_rejected(rejection_kind::invalid, "bookId");
 }
 
 TEST_CASE("hotel book: given a stay that has begun, then its host or a manager cancels it, and not its guest") {
   constexpr timestamp may_5_begins{1620172800000};
   const cancel_booking by_guest{"[guest]"}, by_both{"[guest][host]"};
-  const auto past = at_the_desk().then(was_booked);
+  const auto past = at_the_desk().followed_by(was_booked);
   CHECK(past.at({may_5_begins.ms - 1}).when(by_guest).ok());
-  CHECK(conflicts(past.at(may_5_begins).when(by_guest)));
+  past.at(may_5_begins).when(by_guest).then_rejected(rejection_kind::conflict);
   CHECK(past.at(may_5_begins).when(by_both).ok());
   CHECK(past.at(may_5_begins).when(cancel_booking{}).ok());
-  CHECK(nothing_came_of(past.then(was_canceled).at(may_5_begins).when(by_guest)));
+  past.followed_by(was_canceled).at(may_5_begins).when(by_guest).then_nothing();
 }
 
 TEST_CASE("hotel book: when the departure is not after the arrival, then endDate is refused before anybody is asked") {
@@ -193,7 +199,7 @@ TEST_CASE("hotel book: when the departure is not after the arrival, then endDate
     auto c = three_nights;
     c.end_date = end;
     INFO(end.yyyymmdd);
-    CHECK(invalid(guest_asks().when(c), "endDate"));
+    guest_asks().when(c).then_rejected(rejection_kind::invalid, "endDate");
   }
   auto one_night = three_nights;
   one_night.end_date = may_6;
@@ -201,8 +207,8 @@ TEST_CASE("hotel book: when the departure is not after the arrival, then endDate
 }
 
 TEST_CASE("hotel book: given a booking, Booked or BookCanceled, when placed again, then it is refused") {
-  CHECK(conflicts(at_the_desk().then(was_booked).with(was_paid).when(three_nights)));
-  CHECK(conflicts(at_the_desk().then(was_booked).then(was_canceled).when(three_nights)));
+  at_the_desk().followed_by(was_booked).with(was_paid).when(three_nights).then_rejected(rejection_kind::conflict);
+  at_the_desk().followed_by(was_booked).followed_by(was_canceled).when(three_nights).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("hotel book: when placed, then the room, its calendar and the payment are asked in this order") {
@@ -241,18 +247,18 @@ TEST_CASE("hotel book: given the calendar is asked, when the caller calls the bo
 
 TEST_CASE("hotel book: given a booking, when canceled, then it is BookCanceled and still readable, twice is nothing") {
   for (const auto& before : {was_booked, was_booked_by_calendar}) {
-    const auto past = at_the_desk().then(before);
+    const auto past = at_the_desk().followed_by(before);
     const auto e = only<book_canceled>(past.when(cancel_booking{}));
     CHECK(same(e, before.in_calendar ? was_canceled_by_calendar : was_canceled));
-    const auto after = past.then(e);
-    CHECK(after.exists);
+    const auto after = past.followed_by(e);
+    CHECK(after.exists());
     CHECK(after.state.status == book_status::canceled);
-    CHECK(nothing_came_of(after.when(cancel_booking{})));
+    after.when(cancel_booking{}).then_nothing();
   }
 }
 
 TEST_CASE("hotel book: given nothing, when canceled, then there is no such booking") {
-  CHECK(not_found(at_the_desk().when(cancel_booking{})));
+  at_the_desk().when(cancel_booking{}).then_rejected(rejection_kind::not_found);
 }
 
 TEST_CASE("hotel pay: given nothing, when to be approved, then it is PayApproved") {
@@ -268,46 +274,45 @@ TEST_CASE("hotel pay: given PayApproved, when approved again, then nothing chang
 }
 
 TEST_CASE("hotel pay: given PayCanceled, when to be approved, then it is refused") {
-  CHECK(conflicts(payments::of(was_paid, was_refunded).when(to_pay)));
+  payments::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("hotel pay: given a voided payment, when to be approved, then it begins afresh") {
   const auto past = payments::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists);
-  CHECK(past.then(only<payment_approved>(past.when(to_pay))).exists);
+  CHECK_FALSE(past.exists());
+  CHECK(past.followed_by(only<payment_approved>(past.when(to_pay))).exists());
 }
 
 TEST_CASE("hotel pay: given PayApproved, when voided, then it is canceled and gone, when canceled, it is PayCanceled and still there") {
   const auto past = payments::of(was_paid);
   const auto voided = only<payment_canceled>(past.when(void_payment{}));
   CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.then(voided).exists);
-  CHECK(archived(past.then(voided).state));
+  CHECK_FALSE(past.followed_by(voided).exists());
+  CHECK(archived(past.followed_by(voided).state));
   const auto canceled = only<payment_canceled>(past.when(cancel_payment{}));
   CHECK(same(canceled, was_refunded));
-  CHECK(past.then(canceled).exists);
-  CHECK(past.then(canceled).state.status == pay_status::canceled);
+  CHECK(past.followed_by(canceled).exists());
+  CHECK(past.followed_by(canceled).state.status == pay_status::canceled);
 }
 
 TEST_CASE("hotel pay: given no payment or one already taken back, when voided or canceled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    CHECK(nothing_came_of(past.when(void_payment{})));
-    CHECK(nothing_came_of(past.when(cancel_payment{})));
+    past.when(void_payment{}).then_nothing();
+    past.when(cancel_payment{}).then_nothing();
   }
 }
 
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
   const send_alarm c{11, 4711, "guest 10", booking_step::booked};
   const auto by_default = only<notified>(alarms{}.under(defaults_of(hotel::hotel())).when(c));
-  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", feb_2021, 11, booking_step::booked}}));
+  CHECK(same(by_default, notified{{4711, "guest 10", "Hello Your booking is made", default_time, 11, booking_step::booked}}));
   CHECK(answered(alarms::of(by_default).state) == answered(by_default));
   const auto set = only<notified>(alarms{}.where("alarm.prefix", std::string("Dear guest,")).when(c));
   CHECK(set.text == "Dear guest, Your booking is made");
 }
 
 TEST_CASE("hotel alarm: given it was sent, when sent again, then nothing changes") {
-  CHECK(nothing_came_of(
-      alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", booking_step::booked})));
+  alarms::of(was_notified).under(defaults_of(hotel::hotel())).when(send_alarm{11, 11, "guest 10", booking_step::booked}).then_nothing();
 }
 
 TEST_CASE("hotel alarm: all that one receiver is told of one booking has one key") {
@@ -334,7 +339,7 @@ TEST_CASE("hotel alarm: given a step that comes early, then those before it are 
   }
   CHECK(sentences ==
         std::vector<std::string>{"Hello Your payment is approved", "Hello Your booking is canceled", "Hello Your payment is canceled"});
-  CHECK(nothing_came_of(past.when(send_alarm{11, 11, "guest 10", booking_step::canceled})));
+  past.when(send_alarm{11, 11, "guest 10", booking_step::canceled}).then_nothing();
 }
 
 TEST_CASE("hotel calendar: given a free room, when a stay is reserved, then it is kept") {
@@ -366,7 +371,7 @@ TEST_CASE("hotel calendar: given a stay, when another one shares a night with it
   for (const auto& [from, to] : overlaps) {
     INFO(from.yyyymmdd << "-" << to.yyyymmdd);
     const auto r = past.when(stay_of(12, from, to));
-    REQUIRE(conflicts(r));
+    r.then_rejected(rejection_kind::conflict);
     CHECK(r.why().detail.find("Room 1 ") != std::string::npos);
     CHECK(r.why().detail.find("20210505") != std::string::npos);
     CHECK(r.why().detail.find("20210508") != std::string::npos);
@@ -375,14 +380,14 @@ TEST_CASE("hotel calendar: given a stay, when another one shares a night with it
 
 TEST_CASE("hotel calendar: given several stays, when a gap between two is asked for, then it fits exactly and no more") {
   auto past = calendars::of(stay_reserved{1, 1, {20210501}, may_4}, stay_reserved{1, 2, may_6, may_9});
-  CHECK(conflicts(past.when(stay_of(3, {20210503}, may_6))));
-  CHECK(conflicts(past.when(stay_of(3, may_4, {20210507}))));
+  past.when(stay_of(3, {20210503}, may_6)).then_rejected(rejection_kind::conflict);
+  past.when(stay_of(3, may_4, {20210507})).then_rejected(rejection_kind::conflict);
   CHECK(only<stay_reserved>(past.when(stay_of(3, may_4, may_6))).booking == 3);
 }
 
 TEST_CASE("hotel calendar: a stay over the end of a year overlaps what is in the next") {
   const auto past = calendars::of(stay_reserved{1, 1, {20211230}, {20220102}});
-  CHECK(conflicts(past.when(stay_of(2, {20220101}, {20220103}))));
+  past.when(stay_of(2, {20220101}, {20220103})).then_rejected(rejection_kind::conflict);
   CHECK(past.when(stay_of(2, {20220102}, {20220103})).ok());
 }
 
@@ -403,9 +408,9 @@ TEST_CASE("hotel calendar: given a stay, when released, then its days are free a
 }
 
 TEST_CASE("hotel calendar: given no such stay, when released, then nothing changes") {
-  CHECK(nothing_came_of(calendars{}.when(release_stay{1, 11})));
-  CHECK(nothing_came_of(calendars::of(was_reserved).when(release_stay{1, 1})));
-  CHECK(nothing_came_of(calendars::of(was_reserved, stay_released{1, 11}).when(release_stay{1, 11})));
+  calendars{}.when(release_stay{1, 11}).then_nothing();
+  calendars::of(was_reserved).when(release_stay{1, 1}).then_nothing();
+  calendars::of(was_reserved, stay_released{1, 11}).when(release_stay{1, 11}).then_nothing();
 }
 
 TEST_CASE(
@@ -415,7 +420,7 @@ TEST_CASE(
   past.take(only<stay_reserved>(past.when(stay_of(13, may_9, {20210510}))));
   CHECK(listed(past.state) == "20210508-20210509#12 20210509-20210510#13");
   CHECK(same(only<stay_released>(past.when(release_stay{1, 11, may_8})), stay_released{1, 11}));
-  CHECK(nothing_came_of(past.when(release_stay{1, 14, may_9})));
+  past.when(release_stay{1, 14, may_9}).then_nothing();
 }
 
 TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is refused, and after a release there is room") {
@@ -425,7 +430,7 @@ TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is
   for (;;) {
     const auto r = past.when(stay_of(booking + 1, day(booking), day(booking + 1)));
     if (!r.ok()) {
-      CHECK(conflicts(r));
+      r.then_rejected(rejection_kind::conflict);
       CHECK(r.why().detail.find("full") != std::string::npos);
       break;
     }
@@ -434,7 +439,7 @@ TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is
     REQUIRE(booking < 10000);
   }
   CHECK(past.state.stays.size() == stays_max);
-  CHECK(nothing_came_of(past.when(stay_of(1, day(0), day(1)))));                            // what is in it already is no news
+  past.when(stay_of(1, day(0), day(1))).then_nothing();                                     // what is in it already is no news
   CHECK(past.at({4102444800000}).when(stay_of(booking + 1, {21000102}, {21000103})).ok());  // all others are over
   for (const std::int64_t n : {1, 2}) past.take(only<stay_released>(past.when(release_stay{1, n})));
   CHECK(past.when(stay_of(booking + 1, day(0), day(1))).ok());
@@ -516,7 +521,7 @@ TEST_CASE("hotel: what was notified goes out to the person, and waits while alar
   const auto& n = system.notifications.front();
   CHECK(n.event == &type_of<notified>());
   CHECK(n.context == system.context_named("alarm").index);
-  const auto sent = n.make(&was_notified, {1, 1, feb_2021});
+  const auto sent = n.make(&was_notified, {1, 1, default_time});
   REQUIRE(sent.has_value());
   CHECK(sent->to == "guest 10");
   CHECK(sent->text == "Hello Your booking is made");
@@ -545,10 +550,10 @@ TEST_CASE("hotel: only a voided payment is gone") {
 
 TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the chain's events") {
   const mypage paid_and_booked{11, 1, 10, 20, 1000, may_5, may_8, book_status::booked, pay_status::approved};
-  shown<mypage> page(hotel::hotel(), "mypage");
+  projection<mypage> page(hotel::hotel(), "mypage");
   page.take(was_paid).take(was_booked);
   CHECK(same(page.row(), paid_and_booked));
-  shown<mypage> other(hotel::hotel(), "mypage");
+  projection<mypage> other(hotel::hotel(), "mypage");
   other.take(was_booked).take(was_paid);
   CHECK(same(other.row(), paid_and_booked));
   page.take(was_canceled);
@@ -560,7 +565,7 @@ TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either 
 }
 
 TEST_CASE("hotel mypage: what is canceled without a row makes none") {
-  shown<mypage> page(hotel::hotel(), "mypage");
+  projection<mypage> page(hotel::hotel(), "mypage");
   page.take(was_canceled).take(was_refunded);
   CHECK(page.size() == 0);
 }

@@ -131,7 +131,7 @@ TEST_CASE("preorder: given the receipt comes days after the payment, then the ph
   crema::testing::drain(b, random);
   const auto* late = b.state<receipt>(in_receipt, std::uint64_t{1});
   REQUIRE(late != nullptr);
-  CHECK(late->expected_delivery_at.ms == crema::testing::feb_2021.ms + 21 * day_ms);
+  CHECK(late->expected_delivery_at.ms == crema::testing::default_time.ms + 21 * day_ms);
   all_is_well(b, 1, {1});
 }
 

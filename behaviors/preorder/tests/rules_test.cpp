@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/preorder/fields.hpp"
 #include "behaviors/preorder/my_reservation.hpp"
 #include "behaviors/preorder/payment.hpp"
@@ -15,7 +16,7 @@
 #include "behaviors/preorder/reservation.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "tests/behaviors/records.hpp"
 
 namespace crema::preorder::rules_test {
 
@@ -28,23 +29,23 @@ using reservations = history<reservation>;
 using payments = history<payment>;
 using receipts = history<receipt>;
 
-constexpr timestamp later{feb_2021.ms + 5000};
-constexpr timestamp three_weeks_on{feb_2021.ms + 21LL * 24 * 3600 * 1000};  // 2021-03-18T04:28:24.716Z
+constexpr timestamp later{default_time.ms + 5000};
+constexpr timestamp three_weeks_on{default_time.ms + 21LL * 24 * 3600 * 1000};  // 2021-03-18T04:28:24.716Z
 const std::string card = "1234-****-****-1234";
 
 const reserve a_phone{7, "Main Street 1", 3, "Phone", 900, card, "order"};
-const reservation_created was_created{{7, "Main Street 1", 3, "Phone", 900, card, "order", feb_2021, feb_2021, false, false}};
+const reservation_created was_created{{7, "Main Street 1", 3, "Phone", 900, card, "order", default_time, default_time, false, false}};
 const reservation_cancelled was_cancelled{
-    {7, "Main Street 1", 3, "Phone", 900, card, "reservation_cancelled", feb_2021, later, true, false}};
+    {7, "Main Street 1", 3, "Phone", 900, card, "reservation_cancelled", default_time, later, true, false}};
 const reservation_cancelled was_unpaid{
-    {7, "Main Street 1", 3, "Phone", 900, card, "reservation_cancelled", feb_2021, feb_2021, true, true}};
+    {7, "Main Street 1", 3, "Phone", 900, card, "reservation_cancelled", default_time, default_time, true, true}};
 
 const pay_reservation to_pay{11, 7, 3, "Phone", 900, card};
-const payment_created was_paid{{11, 7, 3, "Phone", 900, card, payment_status::paid, feb_2021, feb_2021, false}};
-const payment_cancelled was_refunded{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, feb_2021, later, false}};
-const payment_cancelled was_voided{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, feb_2021, later, true}};
+const payment_created was_paid{{11, 7, 3, "Phone", 900, card, payment_status::paid, default_time, default_time, false}};
+const payment_cancelled was_refunded{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, default_time, later, false}};
+const payment_cancelled was_voided{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, default_time, later, true}};
 
-const issue_receipt to_issue{11, 11, 7, 3, "Phone", 900, feb_2021};
+const issue_receipt to_issue{11, 11, 7, 3, "Phone", 900, default_time};
 const receipt_created was_issued{{11, 11, 7, 3, "Phone", 900, receipt_status::issued, three_weeks_on, later, later}};
 const receipt_cancelled was_withdrawn{{11, 11, 7, 3, "Phone", 900, receipt_status::cancelled, three_weeks_on, later, later}};
 
@@ -68,7 +69,7 @@ TEST_CASE("preorder reservation: given the payment fails, then created and cance
   CHECK(same(first, was_created));
   CHECK(same(second, was_unpaid));
   const auto after = reservations::of(first, second);
-  CHECK_FALSE(after.exists);
+  CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
   CHECK(after.state.status == "reservation_cancelled");
 }
@@ -79,7 +80,7 @@ TEST_CASE("preorder reservation: given it is paid, when reserved, then it is cre
   CHECK(r->if_refused.empty());
   CHECK(same(e, was_created));
   const auto after = reservations::of(e);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(same_facts(after.state, was_created));
 }
 
@@ -88,7 +89,7 @@ TEST_CASE("preorder reservation: given only a user, when reserved, then nothing 
   c.user_id = 1;
   CHECK(same(as<pay_reservation>(asked(reservations{}.when(c)).command), pay_reservation{11, 1, {}, {}}));
   const auto e = only<reservation_created>(reservations{}.with(was_paid).when(c));
-  CHECK(same(e, reservation_created{{1, {}, {}, {}, "order", feb_2021, feb_2021, false, false}}));
+  CHECK(same(e, reservation_created{{1, {}, {}, {}, "order", default_time, default_time, false, false}}));
 }
 
 TEST_CASE("preorder reservation: the caller's status is kept, but for the one that says cancelled") {
@@ -96,32 +97,32 @@ TEST_CASE("preorder reservation: the caller's status is kept, but for the one th
   c.status = "my wish";
   CHECK(only<reservation_created>(reservations{}.with(was_paid).when(c)).status == "my wish");
   c.status = "reservation_cancelled";
-  CHECK(invalid(reservations{}.when(c), "status"));
-  CHECK(invalid(reservations{}.with(was_paid).when(c), "status"));
+  reservations{}.when(c).then_rejected(rejection_kind::invalid, "status");
+  reservations{}.with(was_paid).when(c).then_rejected(rejection_kind::invalid, "status");
 }
 
 TEST_CASE("preorder reservation: given a reservation, when reserved again, then it is refused") {
-  CHECK(conflicts(reservations::of(was_created).when(a_phone)));
-  CHECK(conflicts(reservations::of(was_created).with(was_paid).when(a_phone)));
+  reservations::of(was_created).when(a_phone).then_rejected(rejection_kind::conflict);
+  reservations::of(was_created).with(was_paid).when(a_phone).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("preorder reservation: given a reservation, when cancelled, then it is gone and tells when") {
   const auto past = reservations::of(was_created).at(later);
   const auto e = only<reservation_cancelled>(past.when(cancel_reservation{}));
   CHECK(same(e, was_cancelled));
-  CHECK_FALSE(past.then(e).exists);
-  CHECK(archived(past.then(e).state));
+  CHECK_FALSE(past.followed_by(e).exists());
+  CHECK(archived(past.followed_by(e).state));
 }
 
 TEST_CASE("preorder reservation: given nothing or a cancelled one, when cancelled, then there is no such reservation") {
   for (const auto& past : {reservations{}, reservations::of(was_created, was_cancelled), reservations::of(was_created, was_unpaid)})
-    CHECK(not_found(past.when(cancel_reservation{})));
+    past.when(cancel_reservation{}).then_rejected(rejection_kind::not_found);
 }
 
 TEST_CASE("preorder payment: given nothing, when to be paid, then it is paid") {
   const auto e = only<payment_created>(payments{}.when(to_pay));
   CHECK(same(e, was_paid));
-  CHECK(payments::of(e).exists);
+  CHECK(payments::of(e).exists());
   CHECK(same_facts(payments::of(e).state, was_paid));
 }
 
@@ -133,18 +134,18 @@ TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it
   const auto past = payments::of(was_paid).at(later);
   const auto voided = only<payment_cancelled>(past.when(void_payment{}));
   CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.then(voided).exists);
+  CHECK_FALSE(past.followed_by(voided).exists());
   const auto cancelled = only<payment_cancelled>(past.when(cancel_payment{}));
   CHECK(same(cancelled, was_refunded));
-  CHECK_FALSE(past.then(cancelled).exists);
-  CHECK(archived(past.then(cancelled).state));
+  CHECK_FALSE(past.followed_by(cancelled).exists());
+  CHECK(archived(past.followed_by(cancelled).state));
   CHECK_FALSE(archived(past.state));
 }
 
 TEST_CASE("preorder payment: given no payment or one already taken back, when voided or cancelled, then nothing changes") {
   for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    CHECK(nothing_came_of(past.when(void_payment{})));
-    CHECK(nothing_came_of(past.when(cancel_payment{})));
+    past.when(void_payment{}).then_nothing();
+    past.when(cancel_payment{}).then_nothing();
   }
 }
 
@@ -153,19 +154,19 @@ TEST_CASE("preorder payment: given a voided payment, when to be paid, then it be
   const auto e = only<payment_created>(past.when(to_pay));
   CHECK(e.created_at == later);
   CHECK_FALSE(e.voided);
-  CHECK(past.then(e).exists);
+  CHECK(past.followed_by(e).exists());
 }
 
 TEST_CASE("preorder receipt: given nothing, when issued, then the phone is expected 21 days after the payment, not after the receipt") {
   const auto e = only<receipt_created>(receipts{}.at(later).when(to_issue));
   CHECK(same(e, was_issued));
   CHECK(to_iso_text(e.expected_delivery_at) == "2021-03-18T04:28:24.716+0000");
-  CHECK(receipts::of(e).exists);
+  CHECK(receipts::of(e).exists());
   CHECK(same_facts(receipts::of(e).state, was_issued));
 }
 
 TEST_CASE("preorder receipt: given a receipt, when issued again, then nothing changes") {
-  CHECK(nothing_came_of(receipts::of(was_issued).when(to_issue)));
+  receipts::of(was_issued).when(to_issue).then_nothing();
 }
 
 TEST_CASE("preorder receipt: given a receipt, when cancelled, then it is receipt_cancelled and gone, twice is nothing") {
@@ -175,12 +176,12 @@ TEST_CASE("preorder receipt: given a receipt, when cancelled, then it is receipt
   CHECK(e.modified_at == much_later);
   CHECK(e.created_at == was_issued.created_at);
   CHECK(e.status == receipt_status::cancelled);
-  const auto after = past.then(e);
-  CHECK_FALSE(after.exists);
+  const auto after = past.followed_by(e);
+  CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
   CHECK_FALSE(archived(past.state));
-  CHECK(nothing_came_of(after.when(cancel_receipt{})));
-  CHECK(nothing_came_of(receipts{}.when(cancel_receipt{})));
+  after.when(cancel_receipt{}).then_nothing();
+  receipts{}.when(cancel_receipt{}).then_nothing();
 }
 
 TEST_CASE("preorder card: 12 to 19 digits are masked, fewer or more are no card number") {
@@ -320,7 +321,7 @@ TEST_CASE("preorder: what is cancelled leaves its collection") {
 }
 
 TEST_CASE("preorder myReservations: a row gathers reservation, payment and receipt, and stays when they are cancelled") {
-  shown<my_reservation> page(preorder::preorder(), "myReservation");
+  projection<my_reservation> page(preorder::preorder(), "myReservation");
   page.take(was_paid).take(was_created);
   CHECK(same(page.row(), my_reservation{11, 11, {}, 7, "Main Street 1", 3, "Phone", 900, "order", payment_status::paid, {}, {}}));
   page.take(was_issued);
@@ -333,18 +334,18 @@ TEST_CASE("preorder myReservations: a row gathers reservation, payment and recei
 }
 
 TEST_CASE("preorder myReservations: the order in which reservation and payment are shown does not matter") {
-  shown<my_reservation> one(preorder::preorder(), "myReservation"), other(preorder::preorder(), "myReservation");
+  projection<my_reservation> one(preorder::preorder(), "myReservation"), other(preorder::preorder(), "myReservation");
   CHECK(same(one.take(was_paid).take(was_created).row(), other.take(was_created).take(was_paid).row()));
 }
 
 TEST_CASE("preorder myReservations: a reservation whose payment failed is shown as cancelled, without a payment") {
-  shown<my_reservation> page(preorder::preorder(), "myReservation");
+  projection<my_reservation> page(preorder::preorder(), "myReservation");
   page.take(was_created).take(was_unpaid);
   CHECK(same(page.row(), my_reservation{11, {}, 7, "Main Street 1", 3, "Phone", 900, "reservation_cancelled", {}, {}, {}}));
 }
 
 TEST_CASE("preorder myReservations: a cancel or a receipt without a reservation makes no row") {
-  shown<my_reservation> page(preorder::preorder(), "myReservation");
+  projection<my_reservation> page(preorder::preorder(), "myReservation");
   page.take(was_cancelled).take(was_issued).take(was_withdrawn);
   CHECK(page.size() == 0);
 }
@@ -369,18 +370,18 @@ TEST_CASE("preorder: given a customer's token, when reserved, then name and pric
   CHECK((e.price == 1'890'000 && e.product_name == "Crema Fold"));
   for (const auto id : {std::optional<std::int64_t>(99), std::optional<std::int64_t>()}) {
     c.product_id = id;
-    CHECK(invalid(reservations{}.when(c), "productId"));
+    reservations{}.when(c).then_rejected(rejection_kind::invalid, "productId");
   }
   c.product_id = 1;
   c.status = "delivered";
-  CHECK(invalid(reservations{}.when(c), "status"));
+  reservations{}.when(c).then_rejected(rejection_kind::invalid, "status");
 }
 
 TEST_CASE("preorder: given the day of delivery has come, then the shop cancels the reservation, and not its customer") {
   const cancel_reservation by_customer{"[customer]"};
   const auto past = reservations::of(was_created);
   CHECK(past.at({three_weeks_on.ms - 1}).when(by_customer).ok());
-  CHECK(conflicts(past.at(three_weeks_on).when(by_customer)));
+  past.at(three_weeks_on).when(by_customer).then_rejected(rejection_kind::conflict);
   CHECK(past.at(three_weeks_on).when(cancel_reservation{}).ok());
 }
 

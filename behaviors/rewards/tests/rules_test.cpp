@@ -7,13 +7,14 @@
 #include <string>
 #include <vector>
 
+#include <crema/testing/given_when_then.hpp>
 #include "behaviors/rewards/gift.hpp"
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/mypage.hpp"
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/wallet.hpp"
 #include "core/json.hpp"
-#include "tests/behaviors/given_when_then.hpp"
+#include "tests/behaviors/records.hpp"
 
 namespace crema::rewards::rules_test {
 
@@ -41,12 +42,12 @@ TEST_CASE("rewards mission: given nothing, when achieved, then it is Achieved by
   const auto e = only<mission_achieved>(missions{}.when(achieve_mission{7, mission_status::achieved}));
   CHECK(same(e, was_achieved));
   const auto after = missions::of(e);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(same_facts(after.state, was_achieved));
 }
 
 TEST_CASE("rewards mission: given a mission, when achieved again, then it is refused") {
-  CHECK(conflicts(missions::of(was_achieved).when(achieve_mission{7, mission_status::achieved})));
+  missions::of(was_achieved).when(achieve_mission{7, mission_status::achieved}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("rewards mission: given a mission, when its reward is allocated, then it knows the reward's number and keeps its customer") {
@@ -56,13 +57,11 @@ TEST_CASE("rewards mission: given a mission, when its reward is allocated, then 
 }
 
 TEST_CASE("rewards mission: given a reward, when rewarded once more, then nothing changes") {
-  CHECK(nothing_came_of(missions::of(was_achieved, was_rewarded).when(reward_mission{11})));
-  CHECK(nothing_came_of(missions::of(was_achieved, was_rewarded).when(reward_mission{12})));
+  missions::of(was_achieved, was_rewarded).when(reward_mission{11}).then_nothing();
+  missions::of(was_achieved, was_rewarded).when(reward_mission{12}).then_nothing();
 }
 
-TEST_CASE("rewards mission: given nothing, when rewarded, then nothing changes") {
-  CHECK(nothing_came_of(missions{}.when(reward_mission{11})));
-}
+TEST_CASE("rewards mission: given nothing, when rewarded, then nothing changes") { missions{}.when(reward_mission{11}).then_nothing(); }
 
 TEST_CASE("rewards reward: given nothing, when allocated, then it is RewardAllocated") {
   const auto e = only<reward_allocated>(all_rewards{}.when(allocate_reward{11, 7}));
@@ -71,8 +70,8 @@ TEST_CASE("rewards reward: given nothing, when allocated, then it is RewardAlloc
 }
 
 TEST_CASE("rewards reward: given a reward in either state, when allocated again, then nothing changes") {
-  CHECK(nothing_came_of(all_rewards::of(was_allocated).when(allocate_reward{11, 7})));
-  CHECK(nothing_came_of(all_rewards::of(was_allocated, was_claimed).when(allocate_reward{11, 7})));
+  all_rewards::of(was_allocated).when(allocate_reward{11, 7}).then_nothing();
+  all_rewards::of(was_allocated, was_claimed).when(allocate_reward{11, 7}).then_nothing();
 }
 
 TEST_CASE("rewards reward: given RewardAllocated, when its wallet is exchanged, then it is RewardExchanged") {
@@ -82,8 +81,8 @@ TEST_CASE("rewards reward: given RewardAllocated, when its wallet is exchanged, 
 }
 
 TEST_CASE("rewards reward: given RewardExchanged or nothing, when exchanged, then nothing changes") {
-  CHECK(nothing_came_of(all_rewards::of(was_allocated, was_claimed).when(exchange_reward{})));
-  CHECK(nothing_came_of(all_rewards{}.when(exchange_reward{})));
+  all_rewards::of(was_allocated, was_claimed).when(exchange_reward{}).then_nothing();
+  all_rewards{}.when(exchange_reward{}).then_nothing();
 }
 
 TEST_CASE("rewards wallet: given nothing, when created, then it is Created") {
@@ -93,8 +92,8 @@ TEST_CASE("rewards wallet: given nothing, when created, then it is Created") {
 }
 
 TEST_CASE("rewards wallet: given a wallet in either state, when created again, then nothing changes") {
-  CHECK(nothing_came_of(wallets::of(was_created).when(create_wallet{11, 7})));
-  CHECK(nothing_came_of(wallets::of(was_created, was_emptied).when(create_wallet{11, 7})));
+  wallets::of(was_created).when(create_wallet{11, 7}).then_nothing();
+  wallets::of(was_created, was_emptied).when(create_wallet{11, 7}).then_nothing();
 }
 
 TEST_CASE("rewards wallet: given Created, when exchanged, then it asks for its own gift, undone by returning it, and records nothing yet") {
@@ -113,19 +112,19 @@ TEST_CASE("rewards wallet: given Created and the gift is handed out, when exchan
 }
 
 TEST_CASE("rewards wallet: given Exchanged, when exchanged again, then it is refused and no gift is asked for") {
-  CHECK(conflicts(wallets::of(was_created, was_emptied).when(exchange_wallet{})));
-  CHECK(conflicts(wallets::of(was_created, was_emptied).with(was_handed_out).when(exchange_wallet{})));
+  wallets::of(was_created, was_emptied).when(exchange_wallet{}).then_rejected(rejection_kind::conflict);
+  wallets::of(was_created, was_emptied).with(was_handed_out).when(exchange_wallet{}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("rewards wallet: given nothing, when exchanged, then there is no such wallet") {
-  CHECK(not_found(wallets{}.when(exchange_wallet{})));
+  wallets{}.when(exchange_wallet{}).then_rejected(rejection_kind::not_found);
 }
 
 TEST_CASE("rewards gift: given nothing, when exchanged, then it is handed out for its wallet") {
   const auto e = only<gift_exchanged>(gifts{}.when(exchange_gift{11}));
   CHECK(same(e, was_handed_out));
   const auto after = gifts::of(e);
-  CHECK(after.exists);
+  CHECK(after.exists());
   CHECK(after.state.wallet_id == 11);
   CHECK(after.state.status == gift_status::exchanged);
   CHECK_FALSE(archived(after.state));
@@ -139,20 +138,20 @@ TEST_CASE("rewards gift: given a gift, when returned, then it is gone") {
   const auto e = only<gift_returned>(gifts::of(was_handed_out).when(return_gift{}));
   CHECK(same(e, was_returned));
   const auto after = gifts::of(was_handed_out, e);
-  CHECK_FALSE(after.exists);
+  CHECK_FALSE(after.exists());
   CHECK(archived(after.state));
 }
 
 TEST_CASE("rewards gift: given no gift or a returned one, when returned, then nothing changes") {
-  CHECK(nothing_came_of(gifts{}.when(return_gift{})));
-  CHECK(nothing_came_of(gifts::of(was_handed_out, was_returned).when(return_gift{})));
+  gifts{}.when(return_gift{}).then_nothing();
+  gifts::of(was_handed_out, was_returned).when(return_gift{}).then_nothing();
 }
 
 TEST_CASE("rewards gift: given a returned gift, when exchanged, then it is handed out afresh") {
   const auto past = gifts::of(was_handed_out, was_returned);
   const auto e = only<gift_exchanged>(past.when(exchange_gift{11}));
   CHECK(same(e, was_handed_out));
-  CHECK(past.then(e).exists);
+  CHECK(past.followed_by(e).exists());
 }
 
 TEST_CASE("rewards: an achieved mission allocates the reward of its own number") {
@@ -192,7 +191,7 @@ TEST_CASE("rewards: only the gift can be gone") {
 }
 
 TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift as they come") {
-  shown<mypage> page(rewards::rewards(), "mypage");
+  projection<mypage> page(rewards::rewards(), "mypage");
   page.take(was_achieved);
   CHECK(same(page.row(), mypage{7, 11, {}, {}, {.mission = mission_status::achieved}}));
   page.take(was_allocated);
@@ -209,7 +208,7 @@ TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift a
 }
 
 TEST_CASE("rewards mypage: each mission has its own row, and what belongs to no mission makes none") {
-  shown<mypage> page(rewards::rewards(), "mypage");
+  projection<mypage> page(rewards::rewards(), "mypage");
   page.take(was_achieved, 1).take(was_achieved, 2).take(was_allocated, 2);
   CHECK_FALSE(page.row(1).reward_id.has_value());
   CHECK(page.row(2).reward_id == 2);
