@@ -54,7 +54,9 @@ std::vector<reference_row> system_data::list(const record_type& row, std::string
 
 value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {
   const auto from = collection_with(source().system(), row, collection, where);
-  if (const auto found = source().node().get(from.ref, id)) return found->row;
+  try {
+    if (const auto found = source().node().get(from.ref, id)) return found->row;
+  } catch (const query_refused& e) { throw failure("the query was rejected as " + to_string(e.why()), where); }
   throw failure("there is no " + from.resource->singular + " " + std::to_string(id), where);
 }
 

@@ -60,8 +60,8 @@ class test_node final : public system_data {
 
   /// Ends the node as `kill -9` does, and starts it again on the same data.
   void crash_and_restart();
-  /// Starts the next version of the system on the same data. If the node refuses to start, this throws a failure with the node's message,
-  /// and the former version runs again.
+  /// Starts the next version of the system on the same data, and builds its new views and finders. If the node refuses to start, this
+  /// throws a failure with the node's message, and the former version runs again.
   void restart_with(system_declaration system, const node_options& options = {}, call_site where = call_site());
 
   /// Throws a failure if a book does not balance, a message was given up, or `crema verify` would report a fault. Call it when no saga
