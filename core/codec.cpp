@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstring>
 #include <iterator>
+#include <span>
 #include <type_traits>
 
 #include "base/text/text.hpp"
@@ -12,124 +13,169 @@ namespace crema {
 
 namespace {
 
-// Wire kinds: how a reader that does not know a tag skips it. FROZEN.
-enum wire_kind : std::uint64_t { wire_varint = 0, wire_fixed64 = 1, wire_bytes = 2, wire_null = 3 };
+// How a reader skips a field that was removed. FROZEN.
+enum wire_kind : unsigned { wire_varint = 0, wire_literal = 1, wire_bytes = 2, wire_null = 3 };
 
 std::uint64_t little_endian(std::uint64_t v) noexcept { return std::endian::native == std::endian::little ? v : __builtin_bswap64(v); }
 
-// A field's head, and the number behind it.
-void put_head(wire::writer& out, std::uint64_t tag, wire_kind kind, std::uint64_t number) {
-  out.varint(tag << 2U | kind);
-  out.varint(number);
+[[gnu::always_inline]] inline void put_fixed16(wire::writer& out, unsigned v) {
+  char* const to = out.extend(2);
+  to[0] = static_cast<char>(v);
+  to[1] = static_cast<char>(v >> 8U);
 }
 
-// As bytes, so that a reader that does not know the tag skips it.
-void put_decimal(wire::writer& out, std::uint64_t tag, decimal d) {
-  out.varint(tag << 2U | wire_bytes);
-  out.delimited([&] {
-    out.varint(wire::zigzag(d.whole));
-    out.varint(d.millionths);
-  });
+unsigned read_fixed16(wire::reader& in) {
+  const auto bytes = in.take(2);
+  return static_cast<std::uint8_t>(bytes[0]) | unsigned{static_cast<std::uint8_t>(bytes[1])} << 8U;
 }
 
-[[gnu::noinline]] void put_nested(wire::writer& out, std::uint64_t tag, const nested& value);
+// An item of a list has no id.
+enum class written_as : std::uint8_t { field, item };
 
-// A non-null default is left out; a nullable field says explicitly that it is set, so null is its default.
-void put_field(wire::writer& out, std::uint64_t tag, bool nullable, const scalar& s) {
+[[gnu::noinline]] void put_nested(wire::writer& out, const nested& value);
+
+template <class T>
+bool is_default(const field_spec& f, const T& v) {
+  const auto* const stored = std::get_if<T>(&f.stored_default);
+  return stored != nullptr && *stored == v;
+}
+
+void put_field(wire::writer& out, const field_spec& f, const scalar& s, written_as at) {
+  // Writes the head, unless the field is left out.
+  const auto begins = [&](const auto& v, wire_kind kind) {
+    if (at == written_as::field && is_default(f, v)) return false;
+    at == written_as::field ? put_fixed16(out, unsigned{to_number(f.id)} << 2U | kind) : out.byte(unsigned{kind});
+    return true;
+  };
   switch (s.index()) {
     case 1:
-      if (const auto i = *std::get_if<std::int64_t>(&s); i != 0 || nullable) put_head(out, tag, wire_varint, wire::zigzag(i));
-      break;
-    case 2:
-      if (const auto d = *std::get_if<decimal>(&s); d != decimal{} || nullable) put_decimal(out, tag, d);
-      break;
-    case 3:
-      if (const auto b = *std::get_if<bool>(&s); b || nullable) put_head(out, tag, wire_varint, b ? 2 : 0);
-      break;
-    case 4:
-      if (const auto text = *std::get_if<std::string_view>(&s); !text.empty() || nullable) {
-        out.varint(tag << 2U | wire_bytes);
-        out.bytes(text);
+      if (const auto i = *std::get_if<std::int64_t>(&s); f.kind != field_kind::literal) {
+        if (begins(i, wire_varint)) out.varint(wire::zigzag(i));
+      } else if (begins(i, wire_literal)) {
+        put_fixed16(out, to_number(stored_id_of(f, i)));
       }
       break;
-    case 5: put_nested(out, tag, *std::get_if<nested>(&s)); break;
-    default: break;  // null
+    case 2:
+      if (const auto d = *std::get_if<decimal>(&s); begins(d, wire_bytes))
+        out.delimited([&] {
+          out.varint(wire::zigzag(d.whole));
+          out.varint(d.millionths);
+        });
+      break;
+    case 3:
+      if (const auto b = *std::get_if<bool>(&s); begins(b, wire_varint)) out.byte(b ? 2 : 0);
+      break;
+    case 4:
+      if (const auto text = *std::get_if<std::string_view>(&s); begins(text, wire_bytes)) out.bytes(text);
+      break;
+    case 5:
+      if (const auto& n = *std::get_if<nested>(&s); begins(n, wire_bytes)) put_nested(out, n);
+      break;
+    default: begins(std::monostate{}, wire_null);
   }
-}
-
-// Each part is written, also zero and null: an item has no default. Every item of a list has the tag 1.
-void put_nested(wire::writer& out, std::uint64_t tag, const nested& value) {
-  out.varint(tag << 2U | wire_bytes);
-  out.delimited([&] {
-    for (std::size_t i = 0, size = value.size(); i < size; ++i) {
-      const auto part_tag = value.field->kind == field_kind::list ? 1 : i + 1;
-      if (const auto s = value.field_at(i).get(value.holder_at(i)); std::holds_alternative<std::monostate>(s))
-        out.varint(part_tag << 2U | wire_null);
-      else
-        put_field(out, part_tag, true, s);
-    }
-  });
 }
 static_assert(std::is_same_v<scalar, std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>>);
 
-scalar read_scalar(wire::reader& in, std::uint64_t kind) {
+void put_nested(wire::writer& out, const nested& value) {
+  const auto at = value.field->kind == field_kind::list ? written_as::item : written_as::field;
+  out.delimited([&] {
+    for (std::size_t i = 0, size = value.size(); i < size; ++i)
+      put_field(out, value.field_at(i), value.field_at(i).get(value.holder_at(i)), at);
+  });
+}
+
+struct payload {
+  unsigned kind = wire_null;
+  std::int64_t number = 0;
+  std::string_view bytes{};
+};
+
+payload read_payload(wire::reader& in, unsigned kind) {
   switch (kind) {
-    case wire_varint: return wire::unzigzag(in.varint());
-    case wire_fixed64:  // only of a tag that nobody knows: a decimal that did not come as bytes fits no field
-      in.fixed64();
-      return decimal{};
-    case wire_bytes: return in.bytes();
-    default: return std::monostate{};
+    case wire_varint: return {kind, wire::unzigzag(in.varint())};
+    case wire_literal: return {kind, read_fixed16(in)};
+    case wire_bytes: return {kind, 0, in.bytes()};
+    case wire_null: return {};
+    default: throw decode_error("an item of a list is of no known kind");
   }
 }
 
-// The scalar as the field wants it, or decode_error: bytes on a disk may have been written for another type.
-scalar fit(const field_spec& f, const scalar& s) {
-  if (f.nullable && std::holds_alternative<std::monostate>(s)) return s;
-  if (const auto* i = std::get_if<std::int64_t>(&s)) {
-    if (f.kind == field_kind::integer || f.kind == field_kind::time || f.kind == field_kind::date) return s;
-    if (f.kind == field_kind::literal && *i >= 0 && *i < std::ssize(f.literals)) return s;
-    if (f.kind == field_kind::boolean) return *i != 0;
-  } else if (const auto* bytes = std::get_if<std::string_view>(&s)) {
-    if (f.kind == field_kind::text) return s;
+// The scalar as the field wants it, or decode_error: the bytes may have been written for another type.
+scalar fit(const field_spec& f, const payload& p) {
+  if (p.kind == wire_varint) {
+    if (f.kind == field_kind::integer && p.number >= f.member_min && p.number <= f.member_max) return p.number;
+    if (f.kind == field_kind::time || f.kind == field_kind::date) return p.number;
+    if (f.kind == field_kind::boolean) return p.number != 0;
+  } else if (p.kind == wire_bytes) {
+    if (f.kind == field_kind::text) return p.bytes;
     if (f.kind == field_kind::decimal) {
-      wire::reader in(*bytes);
+      wire::reader in(p.bytes);
       const auto whole = wire::unzigzag(in.varint());
       const auto millionths = in.varint();
       if (millionths < millionths_end && in.done()) return decimal{whole, static_cast<std::uint32_t>(millionths)};
     }
+  } else if (p.kind == wire_literal) {
+    if (f.kind == field_kind::literal) return literal_with(f, static_cast<stored_id>(p.number));
+  } else if (f.nullable) {
+    return {};
   }
   throw decode_error("field '" + std::string(f.name) + "' has another type on disk");
 }
 
 void decode_nested(const field_spec& f, void* object, std::string_view bytes);
 
-void decode_field(const field_spec& f, void* object, const scalar& s) {
-  if (const auto* bytes = std::get_if<std::string_view>(&s); bytes != nullptr && f.has_parts())
-    decode_nested(f, object, *bytes);
+void decode_field(const field_spec& f, void* object, const payload& p) {
+  if (p.kind == wire_bytes && f.has_parts())
+    decode_nested(f, object, p.bytes);
   else
-    f.set(object, fit(f, s));
+    f.set(object, fit(f, p));
 }
 
-void decode_record(const field_list& fields, void* object, std::string_view bytes) {
+// A field that is not declared is never skipped: whoever wrote it meant something by it.
+[[gnu::noinline]] void decode_former_field(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
+                                           void* object, stored_id id, const payload& p) {
+  for (const auto& f : fields)
+    for (const auto& former : f.former_types) {
+      if (former.field.id != id) continue;
+      const auto old = former.make();
+      decode_field(former.field, old.get(), p);
+      try {
+        return f.set(object, former.convert(old.get()).first);
+      } catch (const std::exception& e) { throw decode_error("the upcaster of field '" + std::string(f.name) + "' failed: " + e.what()); }
+    }
+  if (std::ranges::none_of(removed, [id](std::string_view key) { return stored_id_of(key) == id; }))
+    throw decode_error("'" + std::string(record) + "' has a field that this version does not declare");
+}
+
+// Fields mostly come in the order of the list, so the search for one begins behind the last.
+void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed, void* object,
+                   std::string_view bytes) {
+  auto next = fields.begin();
   for (wire::reader in(bytes); !in.done();) {
-    const auto head = in.varint();
-    const auto s = read_scalar(in, head & 3U);
-    const auto tag = head >> 2U;
-    if (tag == 0) throw decode_error("a field has tag 0");
-    if (tag <= fields.size()) decode_field(fields[static_cast<std::size_t>(tag - 1)], object, s);
+    const auto head = read_fixed16(in);
+    const auto id = static_cast<stored_id>(head >> 2U);
+    const auto p = read_payload(in, head & 3U);
+    while (next != fields.end() && next->id != id) ++next;
+    if (next == fields.end()) next = std::ranges::find(fields, id, &field_spec::id);
+    if (next != fields.end())
+      decode_field(*next++, object, p);
+    else
+      decode_former_field(record, fields, removed, object, id, p);
   }
 }
 
 // The declaration bounds the depth, and the bytes bound the number of items. max_items is not checked: it may have been lowered since.
 void decode_nested(const field_spec& f, void* object, std::string_view bytes) {
   void* const value = f.reset(object);
-  if (f.kind == field_kind::record) return decode_record(f.parts, value, bytes);
-  for (wire::reader in(bytes); !in.done();) {
-    const auto head = in.varint();
-    if (head >> 2U != 1) throw decode_error("field '" + std::string(f.name) + "' is not a list on disk");
-    decode_field(f.parts.front(), f.append(value), read_scalar(in, head & 3U));
+  if (f.kind == field_kind::list) {
+    for (wire::reader in(bytes); !in.done();) {
+      const auto p = read_payload(in, in.byte());
+      decode_field(f.parts.front(), f.append(value), p);
+    }
+    return;
   }
+  for (const auto& part : f.parts) part.set(value, part.stored_default);
+  decode_record(f.name, f.parts, f.removed_parts, value, bytes);
 }
 
 }  // namespace
@@ -220,22 +266,40 @@ void encode_fields(const record_type& type, const void* object, std::string& out
 }
 
 [[gnu::flatten]] void encode_fields(const record_type& type, const void* object, wire::writer& out) {
-  std::uint64_t tag = 0;
-  for (const auto& f : type.fields) put_field(out, ++tag, f.nullable, f.get(object));
+  for (const auto& f : type.fields) put_field(out, f, f.get(object), written_as::field);
+}
+
+stored_id stored_id_of(const field_spec& f, std::int64_t position) {
+  if (position < 0 || position >= std::ssize(f.literals))
+    throw std::logic_error("field '" + std::string(f.name) + "' has a value for which texts() has no text");
+  return f.stored_literals[static_cast<std::size_t>(position)].id;
+}
+
+std::int64_t literal_with(const field_spec& f, stored_id id) {
+  for (const auto& l : f.stored_literals)
+    if (l.id == id) return l.value;
+  throw decode_error("field '" + std::string(f.name) + "' has a value that this version does not declare");
+}
+
+std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id) {
+  for (std::size_t i = 0; i < types.contexts.size(); ++i)
+    if (to_number(types.contexts[i]) == id) return static_cast<std::uint16_t>(i);
+  throw decode_error("this version declares no context with the id " + std::to_string(id));
 }
 
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes) {
+  if (type.is_removed) return value::defaults_of(type);
   if (version > type.version)
     throw decode_error("'" + std::string(type.name) + "' was written by a newer crema (version " + std::to_string(version) + ", known is " +
                        std::to_string(type.version) + ")");
   auto object = type.make();
-  decode_record(type.fields, object.get(), bytes);
+  decode_record(type.name, type.fields, type.removed_keys, object.get(), bytes);
   if (version < type.version && type.upcast != nullptr) type.upcast(version, object.get());
   return {type, std::move(object)};
 }
 
 void encode_value(const value& v, wire::writer& out) {
-  out.bytes(v.type().name);
+  out.bytes(v.type().stored_name);
   out.varint(v.type().version);
   out.delimited([&] { encode_fields(v.type(), v.data(), out); });
 }
@@ -251,9 +315,11 @@ value decode_value(wire::reader& in, const type_catalog& types) {
   const auto version = in.varint();
   if (version > 0xFFFF) throw decode_error("a version is out of range");
   const auto fields = in.bytes();
-  const auto known = types.find(name);
-  if (known == types.end()) throw decode_error("nobody knows the type '" + std::string(name) + "'");
-  return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields);
+  const auto known = types.by_stored_name.find(name);
+  if (known == types.by_stored_name.end()) throw decode_error("nobody knows the type '" + std::string(name) + "'");
+  const auto& type = *known->second;
+  if (types.convert_fields) return decode_fields(type, static_cast<std::uint16_t>(version), types.convert_fields(type, fields));
+  return decode_fields(type, static_cast<std::uint16_t>(version), fields);
 }
 
 std::string ordered_key(const scalar& s) {

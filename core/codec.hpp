@@ -1,8 +1,8 @@
 // The binary form of a record, used inside: journal, state rows, messages. Format: docs/formats/record.md.
 //
-// A record is its fields as (tag, value) pairs, the tag being the position in the field list + 1. An absent field keeps its
-// default, an unknown tag is skipped: an added field is tolerated both ways. The bytes come from a disk or a peer, so decoding
-// never trusts them: it throws decode_error and touches nothing else.
+// A record is its fields as (id, value) pairs, the id being a hash of the field's name. An absent field has its stored default. A field
+// that the reader does not declare is an error. The bytes come from a disk or a peer, so decoding never trusts them: it throws
+// decode_error and touches nothing else.
 #pragma once
 
 #include <cstdint>
@@ -147,6 +147,13 @@ void encode_fields(const record_type& type, const void* object, std::string& out
 
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
+
+/// Of the literal at this position. Throws std::logic_error if the enumeration has no text for it.
+stored_id stored_id_of(const field_spec& f, std::int64_t position);
+/// The position of the literal that is stored so, or that replaces it. Throws decode_error.
+std::int64_t literal_with(const field_spec& f, stored_id id);
+/// The index of the context whose stored_id has this number. Throws decode_error.
+std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id);
 
 /// Type name, version and fields: what a record is without its surroundings.
 void encode_value(const value& v, wire::writer& out);

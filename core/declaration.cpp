@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <span>
 #include <stdexcept>
@@ -12,6 +13,7 @@
 #include "core/codec.hpp"
 #include "core/nested.hpp"
 #include "core/permissions.hpp"
+#include "core/schema.hpp"
 
 namespace crema {
 
@@ -164,6 +166,20 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
       mistake("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
               "'; compose the state of the event, or take the field");
   }
+}
+
+// For views and finders, which can be built again: where two names have one id, the later name takes the next free one.
+void give_free_ids(const std::map<std::string_view, stored_id*>& by_name) {
+  std::set<stored_id> taken;
+  for (const auto& [name, id] : by_name)
+    for (*id = stored_id_of(name); !taken.insert(*id).second;) *id = static_cast<stored_id>((to_number(*id) + 1) % stored_id_count);
+}
+
+resource_declaration& identify_finders(resource_declaration& r) {
+  std::map<std::string_view, stored_id*> ids;
+  for (auto& f : r.finders) ids.emplace(f.name, &f.id);
+  give_free_ids(ids);
+  return r;
 }
 
 void check_books(const system_declaration& system) {
@@ -338,8 +354,24 @@ std::vector<const record_type*> system_declaration::all_types() const {
 
 type_catalog system_declaration::catalog() const {
   type_catalog types;
-  for (const auto* t : all_types()) types.emplace(t->name, t);
+  for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
+  for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());
+  for (const auto& c : contexts) types.contexts.push_back(c.id);
   return types;
+}
+
+void system_declaration::identify() {
+  std::map<std::string_view, stored_id*> of_views;
+  for (auto& c : contexts) {
+    if (c.stored_name.empty()) c.stored_name = c.name;
+    c.id = stored_id_of(c.stored_name);
+    if (c.resource) identify_finders(*c.resource).id = {false, c.id};
+  }
+  for (auto& v : views) {
+    identify_finders(v.resource).id.view = true;
+    of_views.emplace(v.name, &v.resource.id.id);
+  }
+  give_free_ids(of_views);
 }
 
 void system_declaration::check() const {
@@ -355,7 +387,11 @@ void system_declaration::check() const {
       if (c.handler_of(*v.command) == nullptr) mistake("'" + c.name + "' offers '" + command + "' but does not handle it");
     }
   }
-  for (const auto& v : views) check_resource(v.resource, collections);
+  names.clear();
+  for (const auto& v : views) {
+    check_resource(v.resource, collections);
+    if (!names.insert(v.name).second) mistake("two views are called '" + v.name + "'");
+  }
 
   std::set<std::string_view> types;
   for (const auto* t : all_types()) {
@@ -380,6 +416,7 @@ void system_declaration::check() const {
     for (const auto& a : c.asks) handled(a.command, "which '" + c.name + "' asks for");
   for (const auto& p : policies) handled(p.command, "told whenever '" + std::string(p.event->name) + "'");
   check_books(*this);
+  if (const auto wrong = mistake_in_stored_names(*this); !wrong.empty()) mistake(wrong);
 }
 
 // A receiver that is told by the sender's own number lives with the sender.
@@ -443,7 +480,25 @@ context_declaration& system_builder::add_context(std::string name) {
   return c;
 }
 
+void system_builder::context(std::string name, std::string_view stored_as) { add_context(std::move(name)).stored_name = stored_as; }
+
+void system_builder::removed_types(const std::vector<std::string>& stored_names) {
+  struct stand_in {
+    std::string name;
+    record_type type{{.name = name,
+                      .create = [](const void*) -> void* { return new char; },
+                      .destroy = [](void* p) { delete static_cast<char*>(p); },
+                      .is_removed = true},
+                     {}};
+  };
+  for (const auto& name : stored_names) {
+    const std::shared_ptr<const stand_in> owner(new stand_in{name});
+    system_.removed_types.emplace_back(owner, &owner->type);
+  }
+}
+
 system_declaration system_builder::build() && {
+  system_.identify();
   system_.check();
   for (auto& p : system_.policies) p.receiver = system_.receiver_of(*p.command)->index;
   for (auto& b : system_.books)

@@ -403,7 +403,7 @@ class sent_back {
 
 result<value> read_fields(const record_type& type, sent_back& back, const json& object, const std::vector<std::string_view>& ignored) {
   if (!object.is_object()) return malformed("The body must be a JSON object.");
-  auto made = type.make();
+  auto made = type.make_request();
   std::vector<bool> sent(type.fields.size());
   for (const auto& [name, j] : object.get_ref<const json::object_t&>()) {
     if (std::find(ignored.begin(), ignored.end(), name) != ignored.end()) continue;

@@ -82,8 +82,116 @@ void detail::copy_nested(const field_spec& f, void* member, const nested& from) 
   }
 }
 
-record_type::record_type(const record_traits& traits)
-    : record_traits(traits), fields(list_fields()), defaults(make()), is_flat(std::ranges::none_of(fields, &field_spec::has_parts)) {}
+std::string field_spec::stored_key(std::size_t types_before) const {
+  return std::string(stored_name) + (types_before == 0 ? "" : "#" + std::to_string(types_before + 1));
+}
+
+field_spec&& field_spec::stored_as(std::string_view first_name) && {
+  stored_name = first_name;
+  for (std::size_t i = 0; i < former_types.size(); ++i) former_types[i].field.id = stored_id_of(stored_key(i));
+  return with(id, stored_id_of(stored_key()));
+}
+
+namespace {
+
+// Whether `f` can be set to every value of `from`.
+bool takes_values_of(const field_spec& f, const field_spec& from) {
+  return f.kind == from.kind && (f.nullable || !from.nullable) && f.literals == from.literals &&
+         std::ranges::equal(f.parts, from.parts, takes_values_of);
+}
+
+bool takes_value(const field_spec& f, const scalar& s) {
+  if (const auto* const n = std::get_if<nested>(&s)) return takes_values_of(f, *n->field);
+  if (const auto* const i = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::literal) return *i >= 0 && *i < std::ssize(f.literals);
+    return f.kind == field_kind::integer || f.kind == field_kind::time || f.kind == field_kind::date;
+  }
+  if (std::holds_alternative<decimal>(s)) return f.kind == field_kind::decimal;
+  if (std::holds_alternative<bool>(s)) return f.kind == field_kind::boolean;
+  return std::holds_alternative<std::string_view>(s) ? f.kind == field_kind::text : f.nullable;
+}
+
+}  // namespace
+
+// Old records left the old default out, so the stored default is what that converts to.
+void field_spec::add_former_type(former_type former, const field_spec& converted) {
+  if (!takes_values_of(*this, converted))
+    throw std::logic_error("field '" + std::string(name) + "': the function of upcast_from must return the type of the member");
+  if (former_types.empty() && !has_declared_default) {
+    const auto [s, owner] = former.convert(former.make().get());
+    set_former_default(s, owner);
+  }
+  former.field.id = id;
+  former_types.push_back(std::move(former));
+  id = stored_id_of(stored_key());
+}
+
+void field_spec::set_former_default(const scalar& former, std::shared_ptr<const void> owner) {
+  stored_default = former;
+  if (const auto* const text = std::get_if<std::string_view>(&former); text != nullptr && kind == field_kind::literal)
+    stored_default = std::int64_t{std::ranges::find(literals, *text) - literals.begin()};
+  if (!takes_value(*this, stored_default))
+    throw std::logic_error("field '" + std::string(name) + "': the argument of formerly_defaulted_to must be a value of the member");
+  default_owner = std::move(owner);
+  has_former_default = has_declared_default = true;
+}
+
+field_spec removed_field(std::string_view stored_key) {
+  field_spec f;
+  f.name = stored_key;
+  f.is_removed = true;
+  return f;
+}
+
+std::vector<std::string_view> detail::take_removed(field_list& fields) {
+  std::vector<std::string_view> keys;
+  for (const auto& f : fields)
+    if (f.is_removed) keys.push_back(f.name);
+  std::erase_if(fields, [](const field_spec& f) { return f.is_removed; });
+  return keys;
+}
+
+void detail::describe_literals(field_spec& spec, std::span<const literal> declared) {
+  spec.kind = field_kind::literal;
+  for (const auto& l : declared) {
+    spec.stored_literals.push_back({l.stored_name, stored_id_of(l.stored_name), std::ssize(spec.literals)});
+    spec.literals.push_back(l.text);
+  }
+  for (std::int64_t value = 0; const auto& l : declared) {
+    for (const auto name : std::span(l.replaced).first(l.replaced_count)) spec.stored_literals.push_back({name, stored_id_of(name), value});
+    ++value;
+  }
+}
+
+void detail::describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
+                              std::span<const literal> declared) {
+  if (spec.kind == field_kind::record && !spec.nullable)
+    for (const auto& part : spec.parts) {
+      if (part.has_former_default) part.set(member, part.stored_default);
+      spec.has_former_default = spec.has_former_default || part.has_former_default;
+    }
+  spec.stored_default = of_member.get(member);
+  spec.default_owner = std::move(owner);
+  const auto former = std::ranges::find_if(declared, &literal::is_former_default);
+  if (former == declared.end() || spec.stored_default != scalar(std::int64_t{0})) return;
+  spec.stored_default = std::int64_t{former - declared.begin()};
+  spec.has_former_default = true;
+}
+
+// Every field is set, as a struct may give the members of its bases other defaults than they have by themselves.
+record_type::record_type(const record_traits& traits, field_list declared)
+    : record_traits(traits),
+      fields(std::move(declared)),
+      removed_keys(detail::take_removed(fields)),
+      is_flat(std::ranges::none_of(fields, &field_spec::has_parts)) {
+  if (stored_name.empty()) stored_name = name;
+  const auto object = make_request();
+  for (const auto& f : fields) {
+    has_former_default = has_former_default || f.get(object.get()) != f.stored_default;
+    f.set(object.get(), f.stored_default);
+  }
+  defaults = object;
+}
 
 std::shared_ptr<void> record_type::own(void* object) const { return {object, destroy}; }
 

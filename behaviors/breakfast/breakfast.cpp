@@ -17,7 +17,6 @@ system_declaration breakfast() {
   s.setting({"autoShip", true, "Whether a delivery starts by itself."});
   s.every_event_says("me", true);
 
-  // Their order numbers them on disk: FROZEN, append only.
   s.context<customer>("customer", "customer", "customers")
       .handles<join, replace_customer, change_customer, leave, check_customer>()
       .records<customer_joined, customer_changed, customer_left>()
@@ -90,7 +89,7 @@ system_declaration breakfast() {
       .left("orders", adds<ordered>, takes<order_canceled>)
       .right("deliveries", adds<delivery_ordered, delivery_resumed>, takes<delivery_canceled>);
 
-  // What people look at. Numbered like the contexts: FROZEN, append only.
+  // What people look at.
   s.view<my_order>("customer", "myOrder", "myOrders")
       .takes<ordered, delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
       .finder("findByCustomerid", &my_order::customer_id)

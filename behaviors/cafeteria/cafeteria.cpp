@@ -31,7 +31,6 @@ system_declaration cafeteria() {
   system_builder s("cafeteria");
   s.setting({"menu.productsMax", std::int64_t{500}, "Products that the menu may have. All of them are kept in memory.", 1, 1000});
 
-  // Their order numbers them on disk: FROZEN, append only.
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, revert_cancel>()
       .records<ordered, order_canceled, order_cancel_reverted>()
@@ -132,7 +131,7 @@ system_declaration cafeteria() {
   s.whenever<cancel_failed>().notify(
       center, say("CancelFailed", "Your Order is already started. You cannot cancel!!", "이미 만들기 시작해서 취소할 수 없습니다"));
 
-  // What people look at. Numbered like the contexts: FROZEN, append only.
+  // What people look at.
   s.view<mypage>("customercenter", "mypage", "mypages")
       .takes<ordered, order_canceled, order_cancel_reverted, receipted, made, put_back, handed_over>()
       .plain_finder("findByPhoneNumber", &mypage::phone_number)

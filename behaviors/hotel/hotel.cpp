@@ -38,7 +38,6 @@ system_declaration hotel() {
              "not looked at."});
   s.setting({"alarm.prefix", std::string("Hello"), "How each notification to guest and host begins.", 1, 100});
 
-  // Their order numbers them on disk: FROZEN, append only.
   s.context<room>("room", "room", "rooms")
       .handles<register_room, remove_room, check_room>()
       .records<room_registered, room_removed>()
@@ -113,7 +112,7 @@ system_declaration hotel() {
     return notification{e.to, e.text, "booking", e.booking, std::string(literal_of(e.told_step)), "en"};
   });
 
-  // What people look at. Numbered like the contexts: FROZEN, append only.
+  // What people look at.
   s.view<mypage>("mypage", "mypage", "mypages")
       .takes<booked, book_canceled, payment_approved, payment_canceled>()
       .finder("findByGuestId", &mypage::guest_id)

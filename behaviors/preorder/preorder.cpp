@@ -13,7 +13,6 @@ namespace crema::preorder {
 system_declaration preorder() {
   system_builder s("preorder");
 
-  // Their order numbers them on disk: FROZEN, append only.
   s.context<reservation>("prereservation", "preReservation", "preReservations")
       .handles<reserve, cancel_reservation>()
       .records<reservation_created, reservation_cancelled>()
@@ -54,7 +53,7 @@ system_declaration preorder() {
       .left("payments", adds<payment_created>, takes<payment_cancelled>)
       .right("receipts", adds<receipt_created>, takes<receipt_cancelled>);
 
-  // What people look at. Numbered like the contexts: FROZEN, append only.
+  // What people look at.
   s.view<my_reservation>("myreservation", "myReservation", "myReservations")
       .takes<reservation_created, reservation_cancelled, payment_created, payment_cancelled, receipt_created, receipt_cancelled>()
       .finder("findByUserId", &my_reservation::user_id)

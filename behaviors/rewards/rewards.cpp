@@ -14,7 +14,6 @@ namespace crema::rewards {
 system_declaration rewards() {
   system_builder s("rewards");
 
-  // Their order numbers them on disk: FROZEN, append only.
   s.context<mission>("mission", "mission", "missions")
       .handles<achieve_mission, reward_mission>()
       .records<mission_achieved, mission_rewarded>()
@@ -59,7 +58,7 @@ system_declaration rewards() {
       .left("exchanged", adds<wallet_exchanged>)
       .right("gifts", adds<gift_exchanged>, takes<gift_returned>);
 
-  // What people look at. Numbered like the contexts: FROZEN, append only.
+  // What people look at.
   s.view<mypage>("mypage", "mypage", "mypages")
       .takes<mission_achieved, reward_allocated, reward_exchanged, wallet_created, wallet_exchanged, gift_exchanged>()
       .finder("findByMissionId", &mypage::mission_id)

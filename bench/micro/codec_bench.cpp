@@ -41,7 +41,7 @@ void encode_record(benchmark::State& state) {
 BENCHMARK(encode_record);
 
 void decode_record(benchmark::State& state) {
-  const type_catalog types{{cafeteria::ordered::type_name, &type_of<cafeteria::ordered>()}};
+  const type_catalog types{{{cafeteria::ordered::type_name, &type_of<cafeteria::ordered>()}}};
   const auto body = storage::encode_body(bench::record_of_order(1));
   while (state.KeepRunning()) benchmark::DoNotOptimize(storage::decode_body(7, 1, body, types));
 }

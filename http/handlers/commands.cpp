@@ -214,7 +214,7 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   if (wanted == verb::remove) {
     const auto& type = *entry.find(verb::remove)->command;
-    command.command = value(type, type.make());
+    command.command = value(type, type.make_request());
     if (auto refused = take_idempotency_key(r, json::object(), command)) return refused;
   } else if (auto p = take_body(s, entry, named, r, command)) {
     return p;

@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -72,6 +73,8 @@ struct finder_declaration {
   /// Empty, or one for each of `fields`: the way on through records, as positions among their fields. It passes through lists.
   std::vector<std::vector<std::size_t>> inner{};
 
+  stored_id id{};  ///< of its index entries; set by system_declaration::identify()
+
   bool finds(const scalar& first) const noexcept;
   /// What argument `i` is compared with; its name is that of the query parameter. Of a list, it is the item.
   const field_spec& parameter(const record_type& row, std::size_t i) const noexcept;
@@ -103,6 +106,13 @@ struct grant_declaration {
 /// "create", "replace", "change", "remove"; of a PATCH that brings a status, this status; of an action, its name.
 std::string_view name_of(const verb_declaration& v) noexcept;
 
+/// A collection as it is stored.
+struct collection_id {
+  bool view = false;
+  stored_id id{};  ///< of the context or the view
+  friend auto operator<=>(const collection_id&, const collection_id&) = default;
+};
+
 /// A collection as HTTP shows it: of an aggregate or of a view.
 struct resource_declaration {
   std::string collection;  ///< "orders"
@@ -111,6 +121,7 @@ struct resource_declaration {
   std::vector<verb_declaration> verbs{};  ///< empty: read only
   std::vector<finder_declaration> finders{};
   std::vector<grant_declaration> grants{};
+  collection_id id{};  ///< set by system_declaration::identify()
 };
 
 /// A command that the deciders of a context ask others for.
@@ -121,7 +132,7 @@ struct ask_declaration {
 
 struct context_declaration {
   std::string name;                              ///< "order"; unique in the system
-  std::uint16_t index = 0;                       ///< position in the system: part of keys on disk, FROZEN, append only
+  std::uint16_t index = 0;                       ///< position in the system; never stored
   std::optional<resource_declaration> resource;  ///< absent for a context that only carries views (customercenter)
   const record_type* state = nullptr;            ///< null likewise
   std::vector<command_handler> commands;
@@ -133,6 +144,9 @@ struct context_declaration {
   std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;                             ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
+  std::string stored_name;  ///< the name under which it was first stored
+  stored_id id{};           ///< of stored_name; set by system_declaration::identify()
+  bool is_removed = false;  ///< it is only known so that the journal can be read
 
   const command_handler* handler_of(const record_type& command) const noexcept;
   const event_handler* evolver_of(const record_type& event) const noexcept;
@@ -248,7 +262,7 @@ struct projection_declaration {
 
 struct view_declaration {
   std::string name;           ///< "mypage"; unique in the system
-  std::uint16_t index = 0;    ///< position in the system: part of keys on disk, FROZEN, append only
+  std::uint16_t index = 0;    ///< position in the system; never stored
   std::uint16_t context = 0;  ///< whose projector builds it
   resource_declaration resource;
   std::vector<projection_declaration> projections;
@@ -297,6 +311,11 @@ class system_declaration {
   std::vector<std::pair<std::string, bool>> event_marks;  ///< members that every object of the event feed carries besides
   text_formats formats;                                   ///< set by the command that serves or restores the system
 
+  std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read
+
+  /// Sets the ids of contexts, views and finders from their names. system_builder::build() calls it.
+  void identify();
+
   const context_declaration* find_context(std::string_view context_name) const noexcept;
   /// Throws std::logic_error where there is none: a mistake in the declaration.
   const context_declaration& context_named(std::string_view context_name) const;
@@ -304,7 +323,7 @@ class system_declaration {
   const context_declaration* receiver_of(const record_type& command) const noexcept;
   /// The context that records the event, or nullptr.
   const context_declaration* recorder_of(const record_type& event) const noexcept;
-  /// Commands, events, states and rows by their persisted names.
+  /// Commands, events, states, rows and removed types by their stored names, and the ids of the contexts.
   type_catalog catalog() const;
   /// Every record type that can reach the disk, each once.
   std::vector<const record_type*> all_types() const;

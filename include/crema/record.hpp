@@ -20,7 +20,7 @@
 //   };
 //
 // The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
-// Any thread may read both. Names and the order of the fields are on disk: FROZEN, append only.
+// Any thread may read both. Fields are stored by name, in any order; docs/schema-evolution.md says how to change a record that has data.
 #pragma once
 
 #include <algorithm>
@@ -29,9 +29,11 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -41,23 +43,11 @@
 #include <vector>
 
 #include <crema/decimal.hpp>
+#include <crema/literal.hpp>
+#include <crema/stored_id.hpp>
 #include <crema/time.hpp>
 
 namespace crema {
-
-/// The literals of an enumeration, by value from 0. Their order is persisted: FROZEN, append only. Written beside the enumeration:
-///   constexpr auto texts(drink_status) { return one_of("PaymentApproved", "Receipted", "Made", "DrinkCanceled"); }
-template <class... Text>
-constexpr std::array<std::string_view, sizeof...(Text)> one_of(Text... text) {
-  return {text...};
-}
-template <class Enum>
-inline constexpr auto literals_of = texts(Enum{});
-
-template <class Enum>
-constexpr std::string_view literal_of(Enum e) noexcept {
-  return literals_of<Enum>[static_cast<std::size_t>(e)];
-}
 
 enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal, record, list };
 
@@ -93,12 +83,25 @@ struct vector_traits {
 };
 }  // namespace detail
 
+/// A value of an enumeration, as it is stored.
+struct stored_literal {
+  std::string_view name;
+  stored_id id{};
+  std::int64_t value = 0;  ///< position in field_spec::literals
+};
+
+struct former_type;
+
 struct field_spec {
   // What a codec reads comes first, so that it shares a cache line.
   std::string_view name;
   std::size_t offset = 0;  ///< of the member in the object, in bytes
   scalar (*read)(const field_spec&, const void* member) = nullptr;
   void (*write)(const field_spec&, void* member, const scalar& value) = nullptr;
+  /// The value of the field in a stored record that lacks it, and in a state before its first event. It is the member's default, unless
+  /// that has changed. A field with this value takes no bytes.
+  scalar stored_default;
+  stored_id id{};  ///< of stored_key()
   field_kind kind = field_kind::integer;
   text_format format = text_format::any;
   bool nullable = false;   ///< null is a value (std::optional member)
@@ -126,6 +129,20 @@ struct field_spec {
   std::size_t max_items = 0;  ///< 0: not declared, which system_declaration::check() refuses
   void* (*renew)(void* member) = nullptr;
   const detail::vector_traits* vector = nullptr;
+
+  std::string_view stored_name;                     ///< the name under which it was first stored
+  std::vector<stored_literal> stored_literals;      ///< one for each of `literals`, then those that were replaced
+  std::vector<former_type> former_types;            ///< oldest first
+  std::vector<std::string_view> removed_parts;      ///< record: the stored keys of the fields that it no longer has
+  std::int64_t member_min = min, member_max = max;  ///< integer: what the member can hold
+  bool has_former_default = false;                  ///< stored_default may differ from the member's default
+  bool has_declared_default = false;                ///< by formerly_defaulted_to() or upcast_from()
+  bool is_removed = false;                          ///< made by removed_field(); record_type::fields and `parts` have none of these
+  std::shared_ptr<const void> default_owner;        ///< of what stored_default refers to
+
+  /// "price", or "price#2" for the second type that the field has had.
+  std::string stored_key() const { return stored_key(former_types.size()); }
+  std::string stored_key(std::size_t types_before) const;
 
   /// Whether it is a record or a list. Its value is then `nested`, or null.
   bool has_parts() const noexcept { return kind >= field_kind::record; }
@@ -166,7 +183,22 @@ struct field_spec {
     return std::move(*this);
   }
 
+  // Changes of a field that has data. A node that needs one of these refuses to start, and prints it. Keep it from then on.
+
+  /// The field was renamed. `first_name` is the name under which it was first stored. Callers see the new name only; see alias().
+  field_spec&& stored_as(std::string_view first_name) &&;
+  /// The member had the type Old. `convert(const Old&)` returns its present type; it is pure, and accepts every Old, also Old{}.
+  /// Call this once for each former type, the oldest first. Throws std::logic_error if `convert` returns another type.
+  template <class Old, class Convert>
+  field_spec&& upcast_from(Convert convert) &&;
+  /// The member had another default. Stored records and new states keep `former`; a request that leaves the field out gets the present
+  /// default. `former` is of the member's type, std::nullopt, or the text of a literal. Throws std::logic_error for another type.
+  template <class T>
+  field_spec&& formerly_defaulted_to(T former) &&;
+
  private:
+  void add_former_type(former_type former, const field_spec& converted);
+  void set_former_default(const scalar& former, std::shared_ptr<const void> owner);
   field_spec& limited();
   field_spec&& marked(bool field_spec::*flag) {
     mark(flag);
@@ -179,8 +211,18 @@ struct field_spec {
   }
 };
 
-/// A field's position in the list of a record is its tag on disk: FROZEN. Append new fields at the end, never reorder or remove one.
+/// A type that a field had (field_spec::upcast_from).
+struct former_type {
+  field_spec field;  ///< of an object that is the old value itself
+  std::function<std::shared_ptr<void>()> make;
+  /// Returns the converted value, and what owns it.
+  std::function<std::pair<scalar, std::shared_ptr<const void>>(const void* old)> convert;
+};
+
 using field_list = std::vector<field_spec>;
+
+/// In a field list: the record had a field with this name, and its stored values are skipped. See also `removed_fields`.
+field_spec removed_field(std::string_view stored_key);
 
 namespace detail {
 
@@ -214,6 +256,13 @@ inline constexpr vector_traits traits_of_vector{
 field_list fields_of_nested(field_list (*fields)(), std::string_view name);
 void copy_nested(const field_spec& f, void* member, const nested& from);
 
+/// Takes what removed_field() made out of the list, and returns those keys.
+std::vector<std::string_view> take_removed(field_list& fields);
+void describe_literals(field_spec& spec, std::span<const literal> declared);
+/// Sets the stored default from `member`, which has the member's default and belongs to `owner`.
+void describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
+                      std::span<const literal> declared);
+
 template <class T>
 field_spec describe(std::string_view name);
 
@@ -231,15 +280,15 @@ void describe_type(field_spec& spec) {
     spec.kind = field_kind::record;
     spec.is_money = std::is_same_v<T, money>;
     spec.parts = fields_of_nested(&T::fields, spec.name);
+    spec.removed_parts = take_removed(spec.parts);
   } else if constexpr (std::is_same_v<T, bool>) {
     spec.kind = field_kind::boolean;
   } else if constexpr (std::is_enum_v<T>) {
-    spec.kind = field_kind::literal;
-    spec.literals.assign(literals_of<T>.begin(), literals_of<T>.end());
+    describe_literals(spec, literals_of<T>.declared);
   } else if constexpr (std::is_integral_v<T>) {  // what the member cannot hold is out of range, not cut off
     spec.kind = field_kind::integer;
-    spec.min = static_cast<std::int64_t>(std::numeric_limits<T>::lowest());
-    if constexpr (std::is_signed_v<T> || sizeof(T) < sizeof(std::int64_t)) spec.max = std::numeric_limits<T>::max();
+    spec.min = spec.member_min = static_cast<std::int64_t>(std::numeric_limits<T>::lowest());
+    if constexpr (std::is_signed_v<T> || sizeof(T) < sizeof(std::int64_t)) spec.max = spec.member_max = std::numeric_limits<T>::max();
   } else if constexpr (std::is_same_v<T, decimal>) {
     spec.kind = field_kind::decimal;
   } else if constexpr (std::is_same_v<T, std::string>) {
@@ -311,7 +360,8 @@ void* renew_member(void* member) {
 template <class T>
 field_spec describe(std::string_view name) {
   field_spec spec;
-  spec.name = name;
+  spec.name = spec.stored_name = name;
+  spec.id = stored_id_of(name);
   spec.read = &read_member<T>;
   spec.write = &write_member<T>;
   if constexpr (is_nested<T>) spec.renew = &renew_member<T>;
@@ -324,15 +374,60 @@ inline std::size_t offset_in(const void* object, const void* part) noexcept {
   return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
 }
 
+/// A value with its description, which a scalar of it may refer to.
+template <class T>
+struct described {
+  T member;
+  field_spec field = describe<T>({});
+};
+
+template <class T>
+std::pair<scalar, std::shared_ptr<const void>> owned_scalar(T member) {
+  const std::shared_ptr<const described<T>> owner(new described<T>{std::move(member)});
+  return {owner->field.get(&owner->member), owner};
+}
+
+/// A member with this default.
+template <class T>
+field_spec describe_with_default(std::string_view name, const T& initial) {
+  auto spec = describe<T>(name);
+  const std::shared_ptr<described<T>> owner(new described<T>{initial});
+  std::span<const literal> declared;
+  if constexpr (std::is_enum_v<T>) declared = literals_of<T>.declared;
+  describe_default(spec, owner->field, &owner->member, owner, declared);
+  return spec;
+}
+
 template <class Object, class T>
 field_spec describe_member(std::string_view name, T Object::*member) {
   const Object probe{};
-  auto spec = describe<T>(name);
+  auto spec = describe_with_default(name, probe.*member);
   spec.offset = offset_in(&probe, &(probe.*member));
   return spec;
 }
 
 }  // namespace detail
+
+template <class Old, class Convert>
+field_spec&& field_spec::upcast_from(Convert convert) && {
+  using converted = std::decay_t<std::invoke_result_t<const Convert&, const Old&>>;
+  add_former_type({detail::describe<Old>(name), [] { return std::shared_ptr<void>(new Old()); },
+                   [convert](const void* old) { return detail::owned_scalar<converted>(convert(*static_cast<const Old*>(old))); }},
+                  detail::describe<converted>(name));
+  return std::move(*this);
+}
+
+template <class T>
+field_spec&& field_spec::formerly_defaulted_to([[maybe_unused]] T former) && {
+  if constexpr (std::is_same_v<T, std::nullopt_t>) {
+    set_former_default({}, nullptr);
+  } else {
+    using owned = std::conditional_t<std::is_convertible_v<T, std::string_view>, std::string, T>;
+    const auto [s, owner] = detail::owned_scalar(owned(std::move(former)));
+    set_former_default(s, owner);
+  }
+  return std::move(*this);
+}
 
 /// Describes the member `Member`, named `name` in JSON. Limits are added by the chained calls of field_spec.
 template <auto Member>
@@ -340,10 +435,11 @@ field_spec field(std::string_view name) {
   return detail::describe_member(name, Member);
 }
 
-/// What a struct must offer to be a command, event, state or row.
+/// What a struct must offer to be a command, event, state or row. One that was renamed also has its first name:
+///   static constexpr std::string_view stored_as = "Ordered";
 template <class T>
 concept record = requires {
-  { T::type_name } -> std::convertible_to<std::string_view>;  // FROZEN once a release has written it
+  { T::type_name } -> std::convertible_to<std::string_view>;
   { T::fields() } -> std::same_as<field_list>;
 };
 
@@ -355,16 +451,24 @@ struct record_traits {
   void* (*create)(const void* original) = nullptr;  ///< null: with each field at its default
   void (*destroy)(void*) = nullptr;
   void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
+  std::string_view stored_name{};                                      ///< T::stored_as; record_type sets an empty one to the name
+  bool is_removed = false;  ///< it stands for a type that the system no longer has: its stored fields are skipped
 };
 
 struct record_type : record_traits {
-  explicit record_type(const record_traits& traits);
+  explicit record_type(const record_traits& traits) : record_type(traits, traits.list_fields()) {}
+  record_type(const record_traits& traits, field_list declared);
 
   field_list fields;
-  std::shared_ptr<const void> defaults;  ///< what make() gives
-  bool is_flat;                          ///< no field is a record or a list
+  std::vector<std::string_view> removed_keys;  ///< of the fields that it no longer has
+  std::shared_ptr<const void> defaults;        ///< what make() gives
+  bool is_flat;                                ///< no field is a record or a list
+  bool has_former_default = false;             ///< of any field
 
-  std::shared_ptr<void> make() const { return copy(nullptr); }
+  /// With each field at its stored default: a state before its first event.
+  std::shared_ptr<void> make() const { return copy(has_former_default ? defaults.get() : nullptr); }
+  /// With each member at its present default: a request without fields.
+  std::shared_ptr<void> make_request() const { return copy(nullptr); }
   std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
   /// `object` is of this type, and comes from `new`.
   std::shared_ptr<void> own(void* object) const;
@@ -376,6 +480,7 @@ const record_type& type_of() {
   static constexpr auto traits = [] {
     record_traits t{T::type_name, 1, &T::fields};
     if constexpr (requires { T::version; }) t.version = T::version;
+    if constexpr (requires { T::stored_as; }) t.stored_name = T::stored_as;
     t.create = [](const void* p) -> void* { return p != nullptr ? new T(*static_cast<const T*>(p)) : new T(); };
     t.destroy = [](void* p) { delete static_cast<T*>(p); };
     if constexpr (requires(T & v) { T::upcast(std::uint16_t{}, v); })
@@ -385,9 +490,6 @@ const record_type& type_of() {
   static const record_type type(traits);
   return type;
 }
-
-/// Types by their persisted names.
-using type_catalog = std::unordered_map<std::string_view, const record_type*>;
 
 class value {
  public:
@@ -423,6 +525,14 @@ class value {
  private:
   const record_type* type_ = nullptr;
   std::shared_ptr<const void> data_;
+};
+
+/// Translates between what is stored and a declaration (system_declaration::catalog).
+struct type_catalog {
+  std::unordered_map<std::string_view, const record_type*> by_stored_name;
+  std::vector<stored_id> contexts{};  ///< by index
+  /// Set for data in the previous format: rewrites a record's fields into the present one.
+  std::function<std::string(const record_type&, std::string_view fields)> convert_fields{};
 };
 
 /// Fields of an aggregate as a caller has read them and sends them back, though the command cannot change them. They have to be so still.
@@ -512,6 +622,18 @@ template <std::size_t Size>
 struct fixed_string {
   char text[Size]{};
   constexpr fixed_string(const char (&literal)[Size]) { std::copy_n(literal, Size, text); }  // NOLINT(google-explicit-constructor)
+};
+
+/// Takes the place of a field that was removed, in every record that has it as a part: `using note = removed_fields<"note">;`
+template <fixed_string... StoredKey>
+struct removed_fields {
+  using parts = removed_fields;
+
+  static removed_fields of(const auto&...) { return {}; }
+  template <class From>
+  static constexpr bool any_in = false;
+
+  static field_list fields() { return {removed_field(StoredKey.text)...}; }
 };
 
 template <fixed_string Name, class... Part>

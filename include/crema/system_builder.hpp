@@ -234,6 +234,11 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     self().bulkhead = std::move(bulkhead);
     return *this;
   }
+  /// The context was renamed. `first_name` is the name under which it was first stored.
+  context_builder& stored_as(std::string first_name) {
+    self().stored_name = std::move(first_name);
+    return *this;
+  }
 
   resource_declaration& resource() { return *self().resource; }
 
@@ -512,7 +517,7 @@ class book_builder {
   Amount amount_;
 };
 
-/// Collects a system. Contexts and views are numbered in the order of their declaration, which is FROZEN: append only.
+/// Collects a system. Contexts, views and finders are stored by name, so they can be declared in any order.
 class system_builder {
  public:
   explicit system_builder(std::string name) { system_.name = std::move(name); }
@@ -526,8 +531,13 @@ class system_builder {
     c.resource = resource_declaration{std::move(collection), std::move(singular), c.state};
     return {system_, c.index};
   }
-  /// A context that owns views and notifications only.
-  void context(std::string name) { add_context(std::move(name)); }
+  /// A context that owns views and notifications only. One that was renamed also gives the name under which it was first stored.
+  void context(std::string name, std::string_view stored_as = {});
+  /// The system had a context with this stored name. Its aggregates are no longer served, and its records stay in the journal.
+  void removed_context(std::string stored_name) { add_context(std::move(stored_name)).is_removed = true; }
+  /// The system had events or commands with these stored names. They stay in the journal, and read as records without fields.
+  /// A replay skips such an event, so keep every event that a state still depends on.
+  void removed_types(const std::vector<std::string>& stored_names);
 
   template <record Row>
   view_builder<Row> view(std::string_view context, std::string singular, std::string collection) {

@@ -53,20 +53,6 @@ std::vector<scalar> samples(const field_spec& f, std::set<std::string>& texts) {
   return some;
 }
 
-bool is_zero(const scalar& s) {
-  return s == scalar(std::int64_t{0}) || s == scalar(decimal{}) || s == scalar(false) || s == scalar(std::string_view());
-}
-
-/// The zero value takes no byte, so a reader would take it for what a fresh object starts as.
-bool starts_as_something(const record_type& type, const field_spec& f) {
-  const auto fresh = type.make();
-  const auto s = f.get(fresh.get());
-  return !f.has_parts() && !std::holds_alternative<std::monostate>(s) && !is_zero(s);
-}
-
-/// Fields that start as something and are never zero: a text that may not be empty.
-const std::set<std::string> says_one_thing{"reserve.status"};
-
 void comes_back(const record_type& type, const void* object, const type_catalog& types) {
   std::string bytes;
   encode_value(value(type, type.copy(object)), bytes);
@@ -122,7 +108,7 @@ TEST_CASE("systems: every declaration is sound, its receivers handle what they a
       INFO(p.event->name << " tells " << p.command->name);
       CHECK(system.contexts.at(p.receiver).handler_of(*p.command) != nullptr);
     }
-    CHECK(system.catalog().size() == system.all_types().size());
+    CHECK(system.catalog().by_stored_name.size() == system.all_types().size());
   }
 }
 
@@ -138,10 +124,7 @@ TEST_CASE("systems: every record comes back from its bytes with each value that 
       for (const auto& f : type->fields) {
         const auto all = samples(f, texts);
         REQUIRE_FALSE(all.empty());
-        const bool zero_is_lost = starts_as_something(*type, f);
-        CHECK(zero_is_lost == says_one_thing.contains(std::string(type->name) + "." + std::string(f.name)));
         for (const auto& s : all) {
-          if (zero_is_lost && is_zero(s)) continue;
           const auto one = type->make();
           f.set(one.get(), s);
           REQUIRE(f.get(one.get()) == s);

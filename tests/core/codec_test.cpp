@@ -37,7 +37,7 @@ struct item {
 // As `item` was before its later fields were added.
 struct old_item {
   static constexpr std::string_view type_name = "item";
-  std::int64_t number = 7;
+  std::int64_t number = 0;
   decimal price{};
   static std::vector<field_spec> fields() { return {field<&old_item::number>("number"), field<&old_item::price>("price")}; }
 };
@@ -77,6 +77,11 @@ struct exact {
   std::unique_ptr<char[]> data;
 };
 
+std::string head(std::string_view name, unsigned wire_kind) {
+  const auto both = unsigned{to_number(stored_id_of(name))} << 2U | wire_kind;
+  return {static_cast<char>(both), static_cast<char>(both >> 8U)};
+}
+
 template <class F>
 bool decodes(F f) {
   try {
@@ -111,12 +116,15 @@ TEST_CASE("codec: the bytes are the documented ones") {
   item i;
   i.number = 1;
   i.title = "ab";
-  CHECK(fields_of(i) == std::string("\x04\x02\x12\x02"
-                                    "ab"));
+  CHECK(fields_of(i) == head("number", 0) + "\x02" + head("title", 2) + "\x02" + "ab");
+  CHECK(head("number", 0) == "\xe0\x7f");
+  i = {.paint = colour::green};
+  CHECK(fields_of(i) == head("paint", 1) + "\x19\x22");
 }
 
-TEST_CASE("codec: an older reader skips what it does not know, a newer one keeps its defaults") {
-  CHECK(read<old_item>(fields_of(full())).number == -5);
+TEST_CASE("codec: an older reader refuses a field that it does not know, a newer one has its defaults") {
+  CHECK_THROWS_WITH(read<old_item>(fields_of(full())), "'item' has a field that this version does not declare");
+  CHECK(read<old_item>(fields_of(item{.number = -5})).number == -5);
   old_item old;
   old.number = 3;
   const auto newer = read<item>(fields_of(old));
@@ -133,7 +141,7 @@ TEST_CASE("codec: an older version is raised, a newer one is refused") {
 }
 
 TEST_CASE("codec: a value carries its type") {
-  const type_catalog types{{"item", &type_of<item>()}, {"eggs", &type_of<eggs>()}};
+  const type_catalog types{{{"item", &type_of<item>()}, {"eggs", &type_of<eggs>()}}};
   std::string bytes;
   encode_value(value::of(full()), bytes);
   encode_value(value::of(eggs{12}), bytes);
@@ -146,7 +154,7 @@ TEST_CASE("codec: a value carries its type") {
 }
 
 TEST_CASE("codec: a value cut off at any byte is an error") {
-  const type_catalog types{{"item", &type_of<item>()}};
+  const type_catalog types{{{"item", &type_of<item>()}}};
   std::string bytes;
   encode_value(value::of(full()), bytes);
   for (std::size_t n = 0; n < bytes.size(); ++n) {
@@ -180,16 +188,16 @@ TEST_CASE("codec: damaged bytes are an error or another record, never a crash") 
   CHECK(refused > 0);
 }
 
-TEST_CASE("codec: a field of another type, an unknown literal, tag 0 and an endless number are errors") {
-  const auto refused = [](std::string_view bytes) { return !decodes([&] { read<item>(bytes); }); };
-  CHECK(refused(std::string_view("\x06\x00", 2)));            // number as bytes
-  CHECK(refused(std::string_view("\x07", 1)));                // number as null
-  CHECK(refused(std::string_view("\x14\x04", 2)));            // colour 2
-  CHECK(refused(std::string_view("\x14\x01", 2)));            // colour -1
-  CHECK(refused(std::string_view("\x00\x02", 2)));            // tag 0
-  CHECK(refused("\x04" + std::string(10, '\xff') + "\x01"));  // 11 bytes of varint
-  CHECK(refused("\x12\xff\xff\xff\xff\x0f"));                 // a text of 4 GiB
-  CHECK(decodes([] { read<item>("\x1f"); }) == false);        // a non-nullable text as null
+TEST_CASE("codec: a field of another type, an unknown literal and an endless number are errors") {
+  const auto refused = [](const std::string& bytes) { return !decodes([&] { read<item>(bytes); }); };
+  CHECK_FALSE(refused(head("number", 0) + "\x02"));
+  CHECK(refused(head("number", 2) + '\0'));                              // as bytes
+  CHECK(refused(head("number", 3)));                                     // as null
+  CHECK(refused(head("paint", 1) + "\x01\x01"));                         // no colour
+  CHECK(refused(head("paint", 0) + "\x02"));                             // by its position
+  CHECK(refused(head("number", 0) + std::string(10, '\xff') + "\x01"));  // 11 bytes of varint
+  CHECK(refused(head("title", 2) + "\xff\xff\xff\xff\x0f"));             // a text of 4 GiB
+  CHECK(refused(head("title", 3)));                                      // as null
 }
 
 TEST_CASE("codec: the pieces of an envelope come back and end with an error") {

@@ -88,8 +88,8 @@ TEST_CASE("declaration: a right system is built, with receivers, finders and typ
   CHECK(system.receiver_of(type_of<charge>()) == &system.contexts[1]);
   CHECK(system.policies.at(0).receiver == 1);
   CHECK(system.contexts[0].resource->finders.at(0).fields == std::vector<std::size_t>{0});
-  CHECK(system.catalog().at("poured") == &type_of<poured>());
-  CHECK(system.all_types().size() == system.catalog().size());
+  CHECK(system.catalog().by_stored_name.at("poured") == &type_of<poured>());
+  CHECK(system.all_types().size() == system.catalog().by_stored_name.size());
 
   const poured e{21};
   const auto told = system.policies[0].commands_for(&e, {}).at(0).command;

@@ -397,7 +397,6 @@ TEST_CASE("cafeteria: the declaration is sound, and its numbering begins as what
   std::vector<std::string> contexts, views;
   for (const auto& c : system.contexts) contexts.push_back(c.name);
   for (const auto& v : system.views) views.push_back(v.resource.collection);
-  // Append only: what is there keeps its number.
   const std::vector<std::string> first_contexts{"order", "payment", "drink", "sale", "customercenter"};
   const std::vector<std::string> first_views{"mypages", "orderinfos", "salePages"};
   contexts.resize(first_contexts.size());
@@ -432,7 +431,7 @@ TEST_CASE("cafeteria: event and row names are what is on disk") {
                            "orderinfo",
                            "salePage"}) {
     INFO(name);
-    CHECK(types.contains(name));
+    CHECK(types.by_stored_name.contains(name));
   }
 }
 

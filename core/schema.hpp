@@ -1,0 +1,28 @@
+// What a declaration stores, as a text that does not depend on the order of anything in it, and whether another declaration reads such
+// data with the same meaning. The rules for authors: docs/schema-evolution.md. The text: docs/formats/record.md. Pure; any thread.
+//
+// Views and finders are not part of a schema. They are derived, and built again when they change.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+
+namespace crema {
+
+/// JSON. Renaming with stored_as and reordering leave it as it is.
+std::string schema_of(const system_declaration& system);
+
+/// Why `system` would misread data that were written under `stored_schema`: one sentence for each reason, with the line that mends it.
+/// Empty: the data mean the same. Throws decode_error if the text is not a schema.
+std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system);
+
+/// Two names that would be stored under one id, with the line that mends it. Empty: there are none.
+std::string mistake_in_stored_names(const system_declaration& system);
+
+/// A field's stored key and type, with its parts. Equal for two fields that store and read values alike.
+std::string schema_of(const field_spec& f);
+
+}  // namespace crema
