@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <crema/record.hpp>
+#include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
 
 namespace crema {

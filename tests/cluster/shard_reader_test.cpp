@@ -8,10 +8,11 @@
 #include "base/process/wake_batch.hpp"
 #include "core/codec.hpp"
 #include "storage/memory/memory_store.hpp"
+#include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
-#include "tests/http/fake_front_door.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "tests/http/fake_front_door.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_reader_test {
@@ -33,28 +34,29 @@ struct three_readers {
 
   three_readers() {
     nodes["asker"].has_replica = false;
-    for (const std::string name : {"asker", "leader", "other"}) {
-      auto& n = nodes[name];
-      const auto await = [&n](const auto& go) {
-        n.before_reading();
-        go(std::nullopt);
-      };
-      const auto send = [this, name](const std::string& to, const std::string& message) {
-        if (holds)
-          under_way.emplace_back([=, this] { nodes.at(to).reader->receive(name, message); });
-        else if (!loses)
-          nodes.at(to).reader->receive(name, message);
-      };
-      n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
-                                                                    time,
-                                                                    1,
-                                                                    name,
-                                                                    [this] { return leader; },
-                                                                    send,
-                                                                    10,
-                                                                    directory.path / name,
-                                                                    time_limit});
-    }
+    for (const std::string name : {"asker", "leader", "other"}) start(name);
+  }
+  void start(const std::string& name) {
+    auto& n = nodes[name];
+    const auto await = [&n](const auto& go) {
+      n.before_reading();
+      go(std::nullopt);
+    };
+    const auto send = [this, name](const std::string& to, const std::string& message) {
+      if (holds)
+        under_way.emplace_back([=, this] { nodes.at(to).reader->receive(name, message); });
+      else if (!loses)
+        nodes.at(to).reader->receive(name, message);
+    };
+    n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
+                                                                  time,
+                                                                  1,
+                                                                  name,
+                                                                  [this] { return leader; },
+                                                                  send,
+                                                                  10,
+                                                                  directory.path / name,
+                                                                  time_limit});
   }
   ~three_readers() {
     for (auto& [name, n] : nodes) n.reader->stop();
@@ -86,7 +88,7 @@ struct three_readers {
     asker().tick();
   }
 
-  const system_declaration system = fake::make_system();
+  system_declaration system = fake::make_system();
   const tests::temporary_directory directory;
   hand_clock time;
   std::string leader = "leader";
@@ -227,6 +229,33 @@ TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made
   CHECK(ids == std::vector<std::uint64_t>{7, 2, 6});
   t.put("leader", table::meta, storage::row_count_key({}), storage::number_key(11));
   CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
+}
+
+TEST_CASE("shard reader: a view that is being built over there, or is declared otherwise here, is refused") {
+  three_readers t;
+  const collection_ref view{true, 0};
+  const auto refusals = [&] {
+    int refused = 0;
+    const auto count = [&](const auto& answer) { refused += !answer && answer.why().kind == rejection_kind::building; };
+    t.asker().fetch(view, 1, count);
+    count(t.asker().ask_for({view, {}}));
+    count(t.asker().ask_for({view, {}, &t.system.views[0].resource.finders[0], {std::string_view("ann")}}));
+    return refused;
+  };
+  const storage::derived_catalog declared(t.system);
+  const auto note = [&](storage::build_phase phase) {
+    for (const auto& [what, e] : declared.entries()) t.put("leader", table::meta, what.key(), e.complete.entering(phase).encode());
+  };
+  note(storage::build_phase::filling);
+  CHECK(refusals() == 3);
+  CHECK_THROWS_AS(t.asker().get(view, 1), query_refused);
+  note(storage::build_phase::complete);
+  CHECK(refusals() == 0);
+
+  t.system.views[0].version = 2;
+  t.asker().stop();
+  t.start("asker");
+  CHECK(refusals() == 3);
 }
 
 TEST_CASE("shard reader: a row travels with its creation time") {

@@ -115,6 +115,7 @@ export const refusedInKorean: Readonly<Record<string, string>> = {
   "partner-failed": "처리 중 일부가 실패하여 모두 되돌렸습니다. 다시 시도하세요.",
   overloaded: "지금은 너무 바쁩니다. 잠시 후 다시 시도하세요.",
   stopped: "이 기능은 지금 중지되어 있습니다. 나중에 다시 시도하세요.",
+  "being-built": "데이터를 준비하고 있습니다. 잠시 후 다시 시도하세요.",
   "outcome-unknown": "제시간에 응답이 없었습니다. 처리되었는지 확인하세요.",
   "partly-done": "일부 샤드에서만 처리되었습니다. 원인을 해결한 뒤 다시 요청하세요.",
   "timed-out": "응답이 늦어 모두 되돌렸습니다. 다시 시도하세요.",

@@ -46,6 +46,16 @@ test("each problem leads to the page that mends it, the worst first", () => {
   assert.match(found[1]?.text ?? "", /Each order that stands has its payment/);
 });
 
+test("a view that is being built is shown with its progress, and one whose build failed comes first", () => {
+  const builds: NonNullable<ContextState["builds"]> = [
+    { name: "sales", state: "building", done: 42, total: 100 },
+    { name: "tickets", state: "failed", done: 1, total: 4 },
+  ];
+  const [first, second] = problemsOf({ contexts: [context("office", { builds })] });
+  assert.match(first?.text ?? "", /\/tickets failed at 25 %/);
+  assert.match(second?.text ?? "", /\/sales is being built.*42 %/);
+});
+
 test("a database that lacks views is told of, as the node is well", () => {
   const viewCopy = { status: "UP", connected: false };
   assert.match(problemsOf({ health: health({ viewCopy }) })[0]?.text ?? "", /PostgreSQL/);

@@ -59,12 +59,18 @@ function ofCluster(cluster: Components["cluster"]): Wrong[] {
   return problems.map((text, i) => (status === "DOWN" && i === 0 ? bad(text, "cluster") : busy(text, "cluster")));
 }
 
+function ofBuild({ name, state, done, total }: NonNullable<ContextState["builds"]>[number]): Wrong {
+  const facts = { name, percent: number(total === 0 ? 0 : Math.min(100, Math.floor((100 * done) / total))) };
+  return state === "failed" ? bad(say("buildFailed", facts), "contexts") : busy(say("beingBuilt", facts), "contexts");
+}
+
 function ofContexts(contexts: readonly ContextState[]): Wrong[] {
   const stopped = contexts.filter(context => context.state === "stopped");
   const dead = contexts.filter(context => context.deadLetters > 0);
   return [
     ...stopped.map(({ name }) => bad(say("contextStopped", { name }), "contexts")),
     ...dead.map(({ name, deadLetters }) => bad(say("notHandled", { name, count: number(deadLetters) }), "stuck")),
+    ...contexts.flatMap(({ builds = [] }) => builds.map(ofBuild)),
   ];
 }
 

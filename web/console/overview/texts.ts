@@ -76,6 +76,14 @@ export const say = texts({
     "{name} is stopped. What is for it waits until it is started.",
     "{name} 컨텍스트가 중지되었습니다. 다시 시작할 때까지 메시지가 대기합니다.",
   ],
+  beingBuilt: [
+    "/{name} is being built, and cannot be read until it is complete: {percent} %.",
+    "/{name} 구축 중입니다. 완료될 때까지 조회할 수 없습니다: {percent}%",
+  ],
+  buildFailed: [
+    "The build of /{name} failed at {percent} %, and is retried. The node's log says why.",
+    "/{name} 구축이 {percent}%에서 실패하여 다시 시도하고 있습니다. 이유는 노드의 로그에 있습니다.",
+  ],
   notHandled: ["Messages that {name} could not handle: {count}.", "{name} 컨텍스트가 처리하지 못한 메시지: {count}건"],
   circuitOpen: [
     "The circuit of {name} is open: it failed too often, and is not asked for a moment.",

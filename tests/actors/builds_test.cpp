@@ -1,0 +1,437 @@
+// Views and finders that are added, changed and removed after there are data. Each is built while the node serves, and is either refused
+// or right.
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "storage/tables/build_state.hpp"
+#include "storage/tables/format.hpp"
+#include "tests/actors/books.hpp"
+#include "tests/actors/test_system.hpp"
+#include "tests/builds/box_office.hpp"
+
+namespace crema::builds_test {
+
+using namespace box_office;
+using Catch::Contains;
+using std::chrono::milliseconds;
+using storage::table;
+using testing::check_at_rest;
+using testing::copy_of;
+using testing::stepped_node;
+using search = edition::search;
+using disk_ptr = std::shared_ptr<storage::store>;
+using id_list = std::vector<std::uint64_t>;
+
+namespace {
+
+constexpr std::uint64_t old_orders = 10;
+constexpr std::uint32_t step_size = 2;
+const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
+
+actors::runtime_settings small_steps(std::uint32_t size = step_size) {
+  actors::runtime_settings s;
+  s.partitions = 2;
+  s.build_step_size = size;
+  return s;
+}
+
+class office : public stepped_node {
+ public:
+  explicit office(const edition& e, disk_ptr disk = nullptr) : stepped_node(declaration(e), small_steps(), std::move(disk)) {}
+
+  static place order_of(std::int64_t amount) { return compose<place>(buyer{"ann"}, price{amount}); }
+  /// Lets the actors run, then commits once. False: there was nothing to commit.
+  bool round() { return run_actors(), commit(); }
+  void finish() {
+    run_until_idle();
+    advance(milliseconds(50));
+  }
+  std::vector<storage::build_state> builds() { return storage::unfinished_builds(*disk()->read()); }
+
+  collection_ref collection(std::string_view name) const {
+    for (const auto& v : system().views)
+      if (v.resource.collection == name) return {true, v.index};
+    return {false, system().context_named("order").index};
+  }
+  result<page> list(std::string_view name) { return node().list(collection(name), {.limit = 1000}); }
+  result<page> find(std::string_view name, std::string_view finder, const scalar& argument) {
+    const auto& all = resource_of(system(), collection(name)).finders;
+    return node().find(collection(name), *std::ranges::find(all, finder, &finder_declaration::name), {argument}, {.limit = 1000});
+  }
+  /// Ann's running total; nothing while the view is refused.
+  std::optional<std::int64_t> revenue() {
+    const auto found = find("sales", "findByBuyer", std::string_view("ann"));
+    REQUIRE(list("sales").ok() == found.ok());
+    if (!found) {
+      REQUIRE(found.why().kind == rejection_kind::building);
+      return std::nullopt;
+    }
+    REQUIRE_FALSE(found->rows.empty());
+    const auto& last = found->rows.back().row;
+    return std::get<std::int64_t>(last.type().find("total")->get(last.data()));
+  }
+  /// A finder is refused, or finds exactly the rows that the list has with this value. True: it answered.
+  bool check_finder(std::string_view name, std::string_view finder, std::string_view field, const scalar& wanted) {
+    const auto found = find(name, finder, wanted);
+    if (!found) {
+      REQUIRE(found.why().kind == rejection_kind::building);
+      return false;
+    }
+    id_list expected, ids;
+    const auto all = list(name);
+    for (const auto& r : all->rows)
+      if (r.row.type().find(field)->get(r.row.data()) == wanted) expected.push_back(r.id);
+    for (const auto& r : found->rows) ids.push_back(r.id);
+    REQUIRE(ids == expected);
+    REQUIRE(found->total == expected.size());
+    return true;
+  }
+  storage::verify_report verify() { return storage::verify(*disk(), system(), quiet); }
+  void check_finished() {
+    check_at_rest(*this);
+    CHECK(verify().notes == std::vector<std::string>{});
+  }
+};
+
+/// Ten orders of 2,500 by Ann.
+disk_ptr data_of(const edition& e) {
+  office n(e);
+  for (std::uint64_t i = 0; i < old_orders; ++i) REQUIRE_FALSE(n.ask("order", {}, office::order_of(2500)).refused);
+  return n.disk();
+}
+
+/// Runs an edition on the data until its builds have ended.
+disk_ptr after(const edition& e, disk_ptr disk) {
+  office n(e, std::move(disk));
+  n.finish();
+  return n.disk();
+}
+
+disk_ptr after_rounds(int rounds, const edition& e, disk_ptr disk) {
+  office n(e, std::move(disk));
+  for (int i = 0; i < rounds; ++i) n.round();
+  REQUIRE_FALSE(n.builds().empty());
+  return n.disk();
+}
+
+std::set<std::string> keys_of(const storage::store& s, table t) {
+  std::set<std::string> keys;
+  for (const auto& entry : testing::table_of(s, t)) keys.insert(entry.first);
+  return keys;
+}
+
+}  // namespace
+
+TEST_CASE("builds: given ten orders, when a second view is added to a context, then it is refused until it has all 27,500") {
+  office n({.sales = true}, data_of({}));
+  const auto eleventh = n.send("order", {}, office::order_of(2500));
+  std::set<std::string> details;
+  while (!n.revenue()) {
+    const auto why = n.list("sales").why();
+    details.insert(why.detail);
+    CHECK(why.retry_after_ms == 1000);
+    CHECK_THROWS_AS(n.node().get(n.collection("sales"), 1), query_refused);
+    REQUIRE(n.round());
+  }
+  CHECK(eleventh->ok());
+  CHECK(n.revenue() == 27'500);
+  CHECK(details.size() > 3);
+  CHECK_THAT(*details.begin(), Contains("/sales is being built: 0 % (0 of 10 journal offsets)"));
+
+  REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);
+  CHECK(n.revenue() == 27'501);
+  n.check_finished();
+}
+
+TEST_CASE("builds: while a view is built, the node is ready, the context's other view is current, and operators see the progress") {
+  stepped_node n(declaration({.sales = true}), small_steps(1), data_of({}));
+  const auto ordered = n.send("order", {}, office::order_of(7));
+  while (!n.view_row<ticket>(0, old_orders + 1)) REQUIRE((n.run_actors(), n.commit()));
+  CHECK(ordered->ok());
+  CHECK(n.node().ready());
+
+  const auto builds = n.node().health().at("builds");
+  CHECK(builds.at("status") == "UP");
+  const auto sales = builds.at("unfinished").at(0);
+  CHECK((sales.at("name") == "sales" && sales.at("state") == "building" && sales.at("total") == old_orders + 1));
+  CHECK((sales.at("done") > 0 && sales.at("done") < old_orders));
+  const auto contexts = n.node().inspect("contexts");
+  CHECK_FALSE(contexts.at(0).contains("builds"));
+  CHECK(contexts.at(1).at("builds").at(0) == sales);
+  CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 1\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 0."));
+
+  n.run_until_idle();
+  CHECK_FALSE(n.node().health().contains("builds"));
+  CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 0\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 1\n"));
+}
+
+TEST_CASE("builds: a view is rebuilt when its fields, its events or its version change, and not otherwise") {
+  auto disk = data_of({.sales = true});
+  {
+    office n({.sales = true}, disk);
+    REQUIRE_FALSE(n.ask("order", 1, cancel{}).refused);
+  }
+  const auto revenue_of = [&](const edition& e, bool is_rebuilt) {
+    office n(e, copy_of(*disk));
+    CHECK(n.revenue().has_value() != is_rebuilt);
+    CHECK(n.list("tickets").ok());
+    n.finish();
+    if (is_rebuilt) n.check_finished();
+    return n.revenue();
+  };
+  CHECK(revenue_of({.sales = true}, false) == 25'000);
+  CHECK(revenue_of({.sales = true, .fee = 100}, false) == 25'000);
+  CHECK(revenue_of({.sales = true, .fee = 100, .version = 2}, true) == 26'000);
+  CHECK(revenue_of({.sales = true, .wider_rows = true}, true) == 25'000);
+  CHECK(revenue_of({.sales = true, .takes_cancellations = true}, true) == 22'500);
+}
+
+TEST_CASE("builds: what is no longer declared is deleted, and the data are as if it had never been there") {
+  const auto disk = data_of({.orders_by = search::by_price, .tickets_by_price = true, .sales = true});
+  office n({}, disk);
+  CHECK(n.node().health().at("builds").at("unfinished").size() == 3);
+  n.finish();
+  const auto never = data_of({});
+  for (const auto t : {table::views, table::index, table::meta}) {
+    auto keys = keys_of(*disk, t);
+    keys.erase(storage::record_ages_key());
+    CHECK(keys == keys_of(*never, t));
+  }
+  n.check_finished();
+}
+
+TEST_CASE("builds: a view and a finder that come back have what happened meanwhile, however far their removal had come") {
+  const edition all{.orders_by = search::by_price, .sales = true};
+  const auto before = data_of(all);
+  bool was_removed = false;
+  for (int rounds = 3; !was_removed; ++rounds) {
+    CAPTURE(rounds);
+    const disk_ptr disk = copy_of(*before);
+    {
+      office without({}, disk);
+      const auto ordered = without.send("order", {}, office::order_of(1)), changed = without.send("order", 1, compose<reprice>(price{1}));
+      for (int i = 0; i < rounds; ++i) without.round();
+      REQUIRE((ordered->ok() && changed->ok()));
+      was_removed = without.builds().empty();
+    }
+    office n(all, disk);
+    CHECK_FALSE(n.revenue());
+    n.finish();
+    CHECK(n.revenue() == 25'001);
+    for (const std::int64_t amount : {1, 2500}) CHECK(n.check_finder("orders", "findBy", "price", amount));
+    n.check_finished();
+  }
+}
+
+TEST_CASE("builds: a finder that is filled while every row changes in each commit has no stale and no missing entry") {
+  const auto old = GENERATE(search::none, search::by_buyer);
+  office n({.orders_by = search::by_price, .tickets_by_price = true}, data_of({.orders_by = old}));
+  CHECK_FALSE(n.find("orders", "findBy", std::int64_t{2500}).ok());
+  CHECK_FALSE(n.find("tickets", "findByPrice", std::int64_t{2500}).ok());
+  CHECK(n.check_finder("tickets", "findByBuyer", "buyer", std::string_view("ann")));
+  std::int64_t amount = 0;
+  while (!n.builds().empty()) {
+    ++amount;
+    for (std::uint64_t id = 1; id < old_orders; ++id) n.send("order", id, compose<reprice>(price{amount}));
+    if (amount == 3) n.send("order", old_orders, cancel{});
+    n.send("order", {}, office::order_of(amount));
+    REQUIRE(n.round());
+    REQUIRE(n.verify().faults == std::vector<std::string>{});
+    REQUIRE(amount < 200);
+  }
+  n.finish();
+  for (; amount > 0; --amount) {
+    CHECK(n.check_finder("orders", "findBy", "price", amount));
+    CHECK(n.check_finder("tickets", "findByPrice", "price", amount));
+  }
+  n.check_finished();
+}
+
+TEST_CASE("builds: given a crash after any commit of any kind of build, then reads are refused or right, and the build ends") {
+  const auto before = data_of({.orders_by = search::by_buyer, .sales = true});
+  const auto kind = GENERATE(0, 1);
+  const edition next = kind == 0 ? edition{.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true}
+                                 : edition{.tickets_by_price = true};
+  bool had_ended = false;
+  for (int rounds = 0; !had_ended; ++rounds) {
+    CAPTURE(kind, rounds);
+    office n(next, copy_of(*before));
+    const auto check_reads = [&] {
+      if (next.sales) CHECK(n.revenue().value_or(25'000) >= 25'000);
+      if (next.sales) n.check_finder("orders", "findBy", "price", std::int64_t{2500});
+      n.check_finder("tickets", "findByPrice", "price", std::int64_t{2500});
+    };
+    for (int i = 0; i < rounds; ++i) {
+      if (i % 4 == 1) n.send("order", {}, office::order_of(2500));
+      if (i % 4 == 3) n.send("order", 1 + i % old_orders, compose<reprice>(price{i}));
+      n.round();
+    }
+    had_ended = n.builds().empty();
+    n.run_actors();  // the next step is queued, and lost
+    n.crash();
+    check_reads();
+    REQUIRE(n.verify().faults == std::vector<std::string>{});
+    n.finish();
+    check_reads();
+    if (next.sales) CHECK(n.revenue() == 2500 * static_cast<std::int64_t>(n.list("orders")->total));
+    n.check_finished();
+  }
+}
+
+TEST_CASE("builds: a restart goes on where the build was, and a step takes runtime.buildStepSize records or rows") {
+  const edition next{.orders_by = search::by_price, .sales = true};
+  const auto disk = after_rounds(5, next, data_of({}));  // one commit to begin, then two steps of each
+  office n(next, disk);
+  REQUIRE(n.builds().size() == 2);
+  for (const auto& b : n.builds()) CHECK((b.done == 2 * step_size && b.total == old_orders));
+}
+
+TEST_CASE("builds: a view catches up, though more is recorded in each commit than one step takes") {
+  office n({.sales = true}, data_of({}));
+  for (int rounds = 0; !n.builds().empty(); ++rounds) {
+    for (std::uint32_t i = 0; i < 3 * step_size; ++i) n.send("order", {}, office::order_of(2500));
+    n.round();
+    REQUIRE(rounds < 20);
+  }
+  n.finish();
+  CHECK(n.revenue() == 2500 * static_cast<std::int64_t>(n.list("orders")->total));
+  n.check_finished();
+}
+
+TEST_CASE("builds: given a view that is half built, when it or its finders change again, then it begins anew") {
+  const auto half = after_rounds(3, {.sales = true}, data_of({}));
+  office changed({.sales = true, .fee = 100, .version = 2}, copy_of(*half));
+  changed.finish();
+  CHECK(changed.revenue() == 26'000);
+  changed.check_finished();
+
+  office searched({.sales = true, .sales_by_price = true}, copy_of(*half));
+  searched.finish();
+  CHECK(searched.find("sales", "findByPrice", std::int64_t{2500})->total == old_orders);
+  searched.check_finished();
+}
+
+TEST_CASE("builds: given a projection that throws on an old event, then the view stays refused, and is finished by a corrected version") {
+  auto disk = data_of({});
+  {
+    office n({}, disk);
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).refused);
+  }
+  {
+    office n({.orders_by = search::by_price, .sales = true, .throws_at_price = 13}, disk);
+    n.run_until_idle();
+    for (int retries = 0; retries < 8; ++retries) {
+      n.pass_time(milliseconds(5000));
+      n.run_until_idle();
+    }
+    CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("The last step failed"));
+    CHECK(n.node().health().at("builds").at("unfinished").at(0).at("state") == "failed");
+    CHECK_THAT(n.node().metrics(), Contains("crema_builds_failed 1\n"));
+    CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{13}));
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);
+    CHECK(n.list("tickets")->total == old_orders + 2);
+    CHECK(n.node().ready());
+  }
+  office n({.sales = true}, disk);
+  n.finish();
+  CHECK(n.revenue() == 25'014);
+  n.check_finished();
+}
+
+TEST_CASE("builds: a projection that searches a new finder waits until its index is complete") {
+  auto disk = data_of({});
+  {
+    office n({}, disk);
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).refused);  // the last row to be indexed
+  }
+  office n({.tickets_by_price = true, .compares_prices = true}, disk);
+  n.send("order", {}, office::order_of(13));
+  n.finish();
+  CHECK(n.view_row<ticket>(0, old_orders + 2)->flag);
+}
+
+TEST_CASE("builds: a step that waits for its confirmation when the build ends is shown once, and one that is undone never") {
+  const auto with_bookings = [] {
+    auto s = testing::test_system();
+    s.views[0].projections = {{&type_of<testing::booked>(), [](row_store& store, const void* e, const event_meta&) {
+                                 rows<testing::statement>(store).upsert(
+                                     1, [&](auto& row) { row.sum += static_cast<const testing::booked*>(e)->amt; });
+                               }}};
+    return s;
+  };
+  bool was_pending = false;
+  for (int rounds = 0; rounds < 12; ++rounds) {
+    CAPTURE(rounds);
+    stepped_node old(testing::test_system(), small_steps());
+    const testing::fault refused("replied:undone");
+    (void)old.ask("account", {}, testing::transfer{5, "kept", "cash"});
+    old.send("account", {}, testing::transfer{100, "undone", "cash"});
+    old.advance(milliseconds(1000));
+    old.stop();
+
+    stepped_node n(with_bookings(), small_steps(100), old.disk());
+    n.run_actors();
+    n.commit();
+    const auto slow = n.send("account", {}, testing::transfer{2, "kept", "cash"});
+    for (int i = 0; i < rounds; ++i) n.coordinator().try_run_once();
+    while (!storage::unfinished_builds(*n.disk()->read()).empty()) n.commit() || n.step();
+    was_pending = was_pending || !slow->done();
+    n.advance(milliseconds(50));
+    CHECK(n.view_row<testing::statement>(0, 1)->sum == 7);
+    check_at_rest(n);
+  }
+  CHECK(was_pending);
+}
+
+TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a build under way, and before it has begun") {
+  const edition next{.orders_by = search::by_price, .sales = true, .wider_rows = true};
+  const auto system = declaration(next);
+  const auto rounds = GENERATE(0, 4, 17);
+  auto disk = data_of({.orders_by = search::by_buyer, .tickets_by_price = true, .sales = true});
+  if (rounds > 0) disk = after_rounds(rounds, next, disk);
+  const auto report = storage::verify(*disk, system, quiet);
+  CHECK(report.faults == std::vector<std::string>{});
+  CHECK(std::ranges::count_if(report.notes, [](const auto& note) { return note.starts_with("/sales "); }) == 1);
+
+  const disk_ptr restored = storage::make_memory_store();
+  storage::restore(*disk, *restored, system, 77, {}, quiet);
+  CHECK(storage::unfinished_builds(*restored->read()).empty());
+  CHECK(storage::rebuild_and_verify(*disk, system, quiet).faults == std::vector<std::string>{});
+  for (const auto& data : {restored, disk}) {
+    office n(next, data);
+    CHECK(n.revenue() == 25'000);
+    n.finish();
+    CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{2500}));
+    n.check_finished();
+  }
+}
+
+TEST_CASE("builds: verify finds what is missing in the part of a view or an index that is built already") {
+  const edition next{.orders_by = search::by_price, .sales = true};
+  const auto before = data_of({});
+  const auto half = after_rounds(5, next, copy_of(*before));
+  for (const auto t : {table::views, table::index})
+    for (const auto& key : keys_of(*half, t)) {
+      if (keys_of(*before, t).contains(key)) continue;
+      const auto damaged = copy_of(*half);
+      const auto tx = damaged->write();
+      tx->erase(t, key);
+      tx->commit();
+      CHECK_FALSE(storage::verify(*damaged, declaration(next), quiet).clean());
+    }
+  CHECK(keys_of(*half, table::index).size() == keys_of(*before, table::index).size() + 4 * step_size);
+}
+
+TEST_CASE("builds: a follower of another version refuses a view or finder that the leader has not built for it") {
+  const auto disk = after({.orders_by = search::by_buyer, .sales = true}, data_of({}));
+  const auto system = declaration({.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true});
+  const actors::stored_queries follower(system, *disk, 100);
+  const auto refuses = [](const result<page>& read) { return !read && read.why().kind == rejection_kind::building; };
+  CHECK(refuses(follower.list({true, 1}, {})));
+  CHECK_THROWS_WITH(follower.get({true, 1}, 1), Contains("declares this view or finder differently"));
+  CHECK(refuses(follower.find({false, 0}, system.contexts[0].resource->finders[0], {std::int64_t{2500}}, {})));
+  CHECK(refuses(follower.find({true, 0}, system.views[0].resource.finders[1], {std::int64_t{2500}}, {})));
+  CHECK(follower.list({true, 0}, {})->total == old_orders);
+}
+
+}  // namespace crema::builds_test

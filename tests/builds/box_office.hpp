@@ -1,0 +1,100 @@
+// A system that changes while it has data: orders, and views and finders that an `edition` adds, changes or removes.
+#pragma once
+
+#include <cstdint>
+#include <stdexcept>
+#include <string>
+#include <utility>
+
+#include <crema/system_builder.hpp>
+
+namespace crema::box_office {
+
+struct buyer {
+  std::string buyer;
+  static field_list fields() { return {field<&buyer::buyer>("buyer").must()}; }
+};
+struct price {
+  std::int64_t price = 0;
+  static field_list fields() { return {field<&price::price>("price").must()}; }
+};
+struct total {
+  std::int64_t total = 0;
+  static field_list fields() { return {field<&total::total>("total")}; }
+};
+struct flag {
+  bool flag = false;
+  static field_list fields() { return {field<&flag::flag>("flag")}; }
+};
+
+struct order : state<"order", buyer, price, flag> {};  // flag: it is canceled
+struct place : command<"place", buyer, price> {};
+struct reprice : command<"reprice", price> {};
+struct cancel : command<"cancel"> {};
+struct placed : event<"Placed", buyer, price> {};
+struct repriced : event<"Repriced", price> {};
+struct canceled : event<"Canceled", buyer, price> {};
+
+inline result<outcome> decide(const order&, const place& c, const given&) { return record_event(compose<placed>(c)); }
+inline result<outcome> decide(const order&, const reprice& c, const given&) { return record_event(compose<repriced>(c)); }
+inline result<outcome> decide(const order& o, const cancel&, const given&) { return record_event(compose<canceled>(o)); }
+inline void evolve(order& o, const canceled&) { o.flag = true; }
+inline bool archived(const order& o) { return o.flag; }
+
+/// One for each order that stands. flag: an earlier ticket has the same price (only with `compares_prices`).
+struct ticket : state<"ticket", buyer, price, flag> {};
+/// One for each order, with the buyer's running total.
+struct sale : state<"sale", buyer, price, total> {};
+struct wider_sale : state<"sale", flag, total, price, buyer> {};
+
+struct edition {
+  enum class search : std::uint8_t { none, by_price, by_buyer };
+
+  search orders_by = search::none;  ///< what /orders/search/findBy looks at
+  bool tickets_by_price = false;    ///< /tickets/search/findByPrice
+  bool compares_prices = false;     ///< the projection of tickets uses that finder
+  bool sales = false;               ///< the view /sales, which the rest is about
+  bool wider_rows = false;
+  bool takes_cancellations = false;
+  bool sales_by_price = false;
+  std::int64_t fee = 0;  ///< added to each price: a change of logic
+  std::uint32_t version = 1;
+  std::int64_t throws_at_price = -1;
+};
+
+template <record Row>
+void declare_sales(system_builder& s, const edition& e) {
+  const auto add = [e](rows<Row>& all, const std::string& who, std::int64_t amount) {
+    if (amount == e.throws_at_price) throw std::runtime_error("this price is not expected");
+    const auto before = all.last("findByBuyer", {std::string_view(who)});
+    all.append(compose<Row>(buyer{who}, price{amount + e.fee}, total{(before ? before->total : 0) + amount + e.fee}, flag{}));
+  };
+  auto view = s.view<Row>("office", "sale", "sales");
+  view.version(e.version).finder("findByBuyer", &buyer::buyer).sum("sumByBuyer", "findByBuyer");
+  view.template on<placed>([add](rows<Row>& all, const placed& p, const event_meta&) { add(all, p.buyer, p.price); });
+  if (e.takes_cancellations)
+    view.template on<canceled>([add](rows<Row>& all, const canceled& c, const event_meta&) { add(all, c.buyer, -c.price); });
+  if (e.sales_by_price) view.finder("findByPrice", &price::price);
+}
+
+inline system_declaration declaration(const edition& e) {
+  system_builder s("boxoffice");
+  auto orders = s.context<order>("order", "order", "orders");
+  orders.handles<place, reprice, cancel>().records<placed, repriced, canceled>().on_create<place>().on_patch<reprice>().on_remove<cancel>();
+  if (e.orders_by == edition::search::by_price) orders.finder("findBy", &order::price);
+  if (e.orders_by == edition::search::by_buyer) orders.finder("findBy", &order::buyer);
+  s.context("office");
+  auto tickets = s.view<ticket>("office", "ticket", "tickets");
+  tickets.finder("findByBuyer", &ticket::buyer)
+      .on<placed>([e](rows<ticket>& all, const placed& p, const event_meta& m) {
+        all.put(m.id, compose<ticket>(p, flag{e.compares_prices && all.last("findByPrice", {p.price})}));
+      })
+      .on<repriced>(
+          [](rows<ticket>& all, const repriced& r, const event_meta& m) { all.update(m.id, [&](ticket& t) { t.price = r.price; }); })
+      .on<canceled>([](rows<ticket>& all, const canceled&, const event_meta& m) { all.erase(m.id); });
+  if (e.tickets_by_price) tickets.finder("findByPrice", &ticket::price);
+  if (e.sales) e.wider_rows ? declare_sales<wider_sale>(s, e) : declare_sales<sale>(s, e);
+  return std::move(s).build();
+}
+
+}  // namespace crema::box_office

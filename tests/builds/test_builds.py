@@ -1,0 +1,137 @@
+"""A real program gets a view and a finder after there are data (box_office.cpp): what clients and operators see, alone and in a cluster.
+
+The edition "throws" cannot take in an order of 2,500. So its build stands still there, for as long as a test needs."""
+
+import contextlib
+import os
+import subprocess
+
+import pytest
+
+from cluster import Cluster, answered
+from crema import BINARY, Node, wait_until
+from postgresql import PROGRAMS, Database
+
+PROGRAM = BINARY.parent / "tests" / "box_office"
+SUM = "/sales/search/sumByBuyer?buyer=ann"
+READS = ["/sales", "/sales?sort=price", "/sales/1", "/sales/2", "/sales/search/findByBuyer?buyer=ann", SUM]
+STEPS = {"runtime.buildStepSize": 2}
+
+
+def choose(node, edition):
+    node.binary, node.environment = PROGRAM, {"BOX_OFFICE": edition}
+    return node
+
+
+def upgrade(node, edition):
+    node.stop()
+    choose(node, edition).start()
+
+
+def run(*arguments, edition=""):
+    done = subprocess.run([PROGRAM, *map(str, arguments)], capture_output=True, text=True, timeout=60, env={**os.environ, "BOX_OFFICE": edition})
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def order(node, price, buyer="ann", times=1):
+    for _ in range(times):
+        key = {"Idempotency-Key": os.urandom(8).hex()}
+        assert answered(lambda: node.post("/orders", json={"buyer": buyer, "price": price}, headers=key)).status_code == 201
+
+
+def await_revenue(node, expected):
+    wait_until(lambda: (a := node.get(SUM)).ok and a.json()["_embedded"]["sales"][0]["price"] == expected, 60, f"a revenue of {expected}")
+
+
+def await_failed_build(node, path):
+    return wait_until(lambda: [a] if "step failed" in (a := node.get(path)).text else None, 60, f"the refusal of {path}")[0]
+
+
+@pytest.fixture
+def node(tmp_path):
+    one = choose(Node(tmp_path, STEPS, system="boxoffice"), "")
+    yield one
+    one.kill9()
+
+
+def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_path):
+    node.start()
+    order(node, 1, "bert", times=10)
+    order(node, 2500, times=10)
+    upgrade(node, "sales,finder,throws")
+    for path in READS:
+        refused = await_failed_build(node, path)
+        assert (refused.status_code, refused.headers["Retry-After"], refused.json()["type"]) == (503, "1", "/problems/being-built")
+        assert "/sales is being built: 50 % (10 of 20 journal offsets)" in refused.json()["detail"]
+        if path not in ("/sales/1", "/sales/2"):
+            assert node.get(path, headers={"Accept": "text/csv"}).status_code == 503
+    assert node.get("/problems/being-built").ok
+    assert node.get("/actuator/health").ok and node.is_ready()
+    assert "builds: /sales: failed, 50 % (10 of 20)" in run("health", "--url", node.base)
+    assert "this price is not expected" in node.tail(200)
+    assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
+    order(node, 2500)
+    wait_until(lambda: node.get("/tickets/21").ok, what="the other view")
+
+    run("backup", tmp_path / "backup", "--url", node.base)
+    assert "/sales is being built" in run("verify", "--data", tmp_path / "backup", edition="sales,finder")
+    node.kill9()
+    choose(node, "sales,finder").start()
+    await_revenue(node, 27_500)
+    assert "builds" not in node.get("/actuator/health").json()["components"]
+    node.stop()
+    assert "note:" not in run("verify", "--data", node.data, edition="sales,finder")
+
+    node.data = tmp_path / "backup"
+    node.start()
+    await_revenue(node, 27_500)
+
+
+def test_a_raised_version_rebuilds_the_copy_in_postgresql(node):
+    if PROGRAMS is None:
+        pytest.skip("Debian's package postgresql is not installed.")
+    database = Database()
+    try:
+        def await_copy(expected):
+            def has_it():
+                is_published = database.ask("SELECT 1 AS is_there FROM pg_views WHERE viewname = 'sales'")
+                return is_published and database.ask("SELECT sum(price) FROM boxoffice.sales") == [{"sum": expected}]
+            wait_until(has_it, 30, f"a copy with {expected}")
+        node.settings["postgresql.url"] = database.url
+        node.start()
+        order(node, 2500, times=11)
+        upgrade(node, "sales")
+        await_copy(27_500)
+        upgrade(node, "sales,fee")
+        await_copy(28_600)
+        await_revenue(node, 28_600)
+    finally:
+        database.end()
+
+
+def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_ends(tmp_path):
+    cluster = Cluster(tmp_path, "boxoffice", {**STEPS, "cluster.shards": 2, "cluster.replicas": 2})
+    with contextlib.ExitStack() as stack:
+        stack.callback(cluster.end)
+        nodes = [choose(node, "") for node in cluster.nodes.values()]
+        cluster.start()
+        order(nodes[0], 1, "bert", times=10)
+        order(nodes[0], 2500, times=40)  # in both shards
+        for node in nodes:
+            upgrade(node, "sales,finder,throws")
+        cluster.wait_for_members(cluster.nodes)
+        for node in nodes:  # two of them lack one shard
+            for path in READS:
+                assert await_failed_build(node, path).json()["type"] == "/problems/being-built"
+        office = answered(lambda: nodes[0].get("/actuator/contexts")).json()[1]
+        assert [(b["name"], b["state"]) for b in office["builds"]] == [("sales", "failed")]
+
+        for node in nodes:
+            node.kill9()
+            choose(node, "sales,finder").start()
+            order(node, 2500)
+        for node in nodes:
+            await_revenue(node, 43 * 2500)
+            assert answered(lambda: node.get("/sales/2")).ok and answered(lambda: node.get("/sales/3")).ok
+            assert answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["page"]["totalElements"] == 43
