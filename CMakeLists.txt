@@ -47,6 +47,9 @@ crema_library(app/commands LINKS app_cli feed_kafka actors cluster_host http app
 crema_library(app/serve LINKS app_commands)
 add_subdirectory(testkit EXCLUDE_FROM_ALL)
 crema_pages()
+if(NOT CMAKE_GENERATOR MATCHES Ninja)  # only Ninja finds the command for a file that another directory links
+  add_dependencies(${crema_prefix}core ${crema_prefix}rust)
+endif()
 
 # The public targets (docs/library.md). tools/cmake/CremaConfig.cmake has the same of an installation.
 crema_public(crema core)

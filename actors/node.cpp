@@ -21,6 +21,7 @@
 #include "actors/view_copier.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "core/json.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
@@ -142,7 +143,7 @@ void node::start() {
   storage::prepare(*given_.store, *given_.system, settings_.partitions, random_source(settings_.seed).next(), settings_.place);
   storage::keep_currency(*given_.store, settings_.currency);
   if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)
-    telemetry::log(telemetry::level::info, "phone numbers in other spellings were found; 'crema restore' rewrites them",
+    telemetry::log(telemetry::level::info, with_program_name("phone numbers in other spellings were found; 'crema restore' rewrites them"),
                    {{"spellings", std::to_string(old)}});
   journal_ = std::make_unique<journal>(*given_.store, given_.system->contexts.size(), settings_, *given_.time, *given_.metrics);
   const auto give_up = [this](const std::string& why) {

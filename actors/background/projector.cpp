@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/projection.hpp"
@@ -193,7 +194,7 @@ class projector : public base_actor {
       auto& times = (*failures_)[failed_at];
       if (++times == shared_.settings.poison_attempts)
         telemetry::log(telemetry::level::error,
-                       "an event is left out of the views; mend the projection, then run: crema verify --rebuild-views",
+                       with_program_name("an event is left out of the views; mend the projection, then run: crema verify --rebuild-views"),
                        {{"context", context_.name}, {"offset", std::to_string(failed_at)}, {"error", e.what()}});
       throw;
     }

@@ -17,6 +17,7 @@
 #include "actors/entity/entity.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -510,7 +511,7 @@ class partition_supervisor : public base_actor {
     const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
     const auto wait = backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
     shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
-    telemetry::log(telemetry::level::error, "an undo fails and is tried again later; see: crema supervisors",
+    telemetry::log(telemetry::level::error, with_program_name("an undo fails and is tried again later; see: crema supervisors"),
                    {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
                     {"undo", std::string(command_name(d->payload))},
                     {"attempts", std::to_string(d->attempts)},
@@ -538,7 +539,8 @@ class partition_supervisor : public base_actor {
     if (d.replays != 0) r->dead_letters_removed.push_back(d.replays);
     if (d.kind == delivery_kind::message) r->consumed.push_back(d.ref);
     const auto written = shared_.journal.append({.guard = guard_, .record = r});
-    telemetry::log(telemetry::level::error, "a message failed too often and went to the dead letters; see: crema deadletters list",
+    telemetry::log(telemetry::level::error,
+                   with_program_name("a message failed too often and went to the dead letters; see: crema deadletters list"),
                    {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
                     {"error", error},
                     {"id", std::to_string(written ? written->sequence : 0)}});

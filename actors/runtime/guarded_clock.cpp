@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "core/json.hpp"
 
 namespace crema::actors {
@@ -42,9 +43,11 @@ timestamp guarded_clock::wall() const noexcept {
   last_jump_ms_ = off;
   last_jump_at_ms_ = now;
   ++jumps_;
-  telemetry::log(telemetry::level::warn,
-                 "the machine's clock stays where it has jumped to, and is followed; 'crema verify' tells what was dated by a wrong one",
-                 {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
+  telemetry::log(
+      telemetry::level::warn,
+      with_program_name(
+          "the machine's clock stays where it has jumped to, and is followed; 'crema verify' tells what was dated by a wrong one"),
+      {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
   return {now};
 }
 

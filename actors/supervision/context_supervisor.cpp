@@ -16,6 +16,7 @@
 #include "actors/messaging/relay.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::actors {
@@ -42,7 +43,8 @@ class context_supervisor : public supervisor {
     if (running_)
       start_context();
     else
-      telemetry::log(telemetry::level::warn, "a context stays stopped; see: crema context start", {{"context", context_.name}});
+      telemetry::log(telemetry::level::warn, with_program_name("a context stays stopped; see: crema context start"),
+                     {{"context", context_.name}});
     return supervising([this](const context_switch& r) { switch_to(r); },
                        [this](look_whether_open) {
                          if (!running_ || is_stopping()) return;

@@ -5,7 +5,7 @@
 // 429, 502, 503, 504 or no answer; after tries_max, and after any other refusal, it is dropped. What no longer fits, or left a ring
 // before it was taken, is dropped too; all that is dropped is counted.
 //
-// Made by main.cpp. The rings, and the texts that their spans view, outlive it.
+// Made by app/serve/serve.cpp. The rings, and the texts that their spans view, outlive it.
 #pragma once
 
 #include <memory>

@@ -95,7 +95,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {being_built, "being-built", 503, "Being built",
      "The view or finder is new or has changed, and is being built from the stored data. It gives no answer until it is complete. The "
      "detail has the progress.",
-     "Wait as long as Retry-After says, and repeat. Operators: `crema health` lists the builds; docs/views.md."},
+     "Wait as long as Retry-After says, and repeat. Operators: the command `health` lists the builds; docs/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
      "No answer came within the time limit. The request may have been carried out or not.",
      "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first.",

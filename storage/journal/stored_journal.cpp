@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/write_set.hpp"
 
@@ -26,8 +27,8 @@ constexpr std::size_t unpacked_bytes_max = 1U << 30U;
 constexpr int records_level = -4;  // no entropy coding: half the time to write and to read
 
 [[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
-  throw storage_error(storage_errc::corrupt,
-                      "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why + "; run: crema verify");
+  throw storage_error(storage_errc::corrupt, "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why +
+                                                 with_program_name("; run: crema verify"));
 }
 
 // The value that begins with `zstd`; empty where `records` are better left as they are.
@@ -206,8 +207,10 @@ journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), coun
     journal_reader end(*now, chain_.sequence);
     const auto last = end.next();
     if (!last || last->sequence != chain_.sequence || last->checksum != chain_.checksum || !last->intact())
-      throw storage_error(storage_errc::corrupt,
-                          "the journal's last record does not match its checksum; run 'crema verify', then 'crema restore' from a backup");
+      throw storage_error(
+          storage_errc::corrupt,
+          with_program_name(
+              "the journal's last record does not match its checksum; run 'crema verify', then 'crema restore' from a backup"));
   }
   next_sequence_ = crema::storage::next_sequence(*now);
   for (std::size_t c = 0; c < contexts; ++c)

@@ -23,7 +23,9 @@ namespace fs = std::filesystem;
 // What the first commit writes takes some 100 KiB. A larger file beside the note that it is being made was put there by somebody.
 constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
 
-constexpr auto what_to_do = "; restore a backup into a new directory ('crema restore'), or give another one with --data";
+std::string what_to_do() {
+  return with_program_name("; restore a backup into a new directory ('crema restore'), or give another one with --data");
+}
 
 [[noreturn]] void refuse_nothing(const fs::path& directory) {
   refuse_format("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
@@ -43,7 +45,7 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
   const auto file = directory / data_file_name;
   if (bytes > being_made_bytes_max)
     throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " says that it is being made, but " + file.string() +
-                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + with_program_name(what_to_do) + ".");
+                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do() + ".");
   remove_file(file);
   remove_file(directory / "lock.mdb");
 }
@@ -54,7 +56,7 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
     throw storage_error(storage_errc::corrupt,
                         "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
   if (!something_was) refuse_nothing(directory);
-  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + with_program_name(what_to_do) + ".");
+  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + what_to_do() + ".");
 }
 
 // Whether the data file is to be made. The directory is locked by the caller.
@@ -86,8 +88,7 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
     return true;
   }
   if (*bytes == 0)
-    throw storage_error(storage_errc::corrupt,
-                        "The file " + file.string() + " is empty: what was in it is lost" + with_program_name(what_to_do) + ".");
+    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: what was in it is lost" + what_to_do() + ".");
   return false;
 }
 

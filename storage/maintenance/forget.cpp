@@ -6,6 +6,7 @@
 #include <map>
 #include <random>
 
+#include "base/text/program_name.hpp"
 #include "core/nested.hpp"
 #include "storage/store.hpp"
 
@@ -128,7 +129,8 @@ void eraser::require_found() const {
   for (const auto& p : persons_)
     if (!p.found) refuse_format("there is nothing of '" + p.asked + "'; nothing was written");
   if (!under_way_.empty())
-    refuse_format("messages about them are still under way; start the node until 'crema outbox' shows none, stop it, and try again");
+    refuse_format(with_program_name(
+        "messages about them are still under way; start the node until 'crema outbox' shows none, stop it, and try again"));
 }
 
 bool eraser::erase(value& v, bool is_theirs) const {

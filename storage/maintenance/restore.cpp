@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/program_name.hpp"
 #include "core/json.hpp"
 #include "core/nested.hpp"
 #include "storage/journal/record.hpp"
@@ -101,7 +102,7 @@ void check_source(const data_source& from, const system_declaration& system) {
   for (shard_id s = 0; s < shards; ++s) {
     const auto now = from[s]->read();
     if (!now->get(table::meta, "format"))
-      refuse_format("there is no crema data to restore from; give the directory that 'crema backup' made");
+      refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
     check_format(*now, system);
     require_shard_place(*now, {s, shards}, "the data to restore from");
   }

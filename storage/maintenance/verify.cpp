@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/text/program_name.hpp"
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
@@ -391,12 +392,15 @@ void append_list(std::string& out, std::string_view name, const std::vector<std:
 
 std::string advice_on(const verify_report& report) {
   if (report.clean() || !report.advice.empty()) return report.advice;
-  return "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore' from a backup or from this directory";
+  return with_program_name(
+      "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore' from a backup or from this directory");
 }
 
 }  // namespace
 
-void progress_to_stderr(const std::string& what, std::uint64_t done) { std::cerr << "crema: " << what << ": " << done << '\n'; }
+void progress_to_stderr(const std::string& what, std::uint64_t done) {
+  std::cerr << program_name() << ": " << what << ": " << done << '\n';
+}
 
 verify_report verify(const store& s, const system_declaration& system, const progress_handler& progress, std::size_t aggregates_max) {
   const auto began = std::chrono::steady_clock::now();
@@ -409,7 +413,7 @@ verify_report verify(const store& s, const system_declaration& system, const pro
   verify_scope in{*now, system, types, partitions, report, totals};
   in.guarded([&] { look_at_builds(in); });
   if (being_made(*now) == making::views)
-    in.fault("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'.");
+    in.fault(with_program_name("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'."));
   check_every_value(in);
   const auto aggregates = make_aggregates_check(in, aggregates_max);
   in.guarded([&] { first_walk(in, progress, *aggregates); });
@@ -430,10 +434,11 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
 }
 
 void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report) {
-  throw storage_error(storage_errc::corrupt, doubt + ", and it is not whole. The first of " + std::to_string(report.faults_total) +
-                                                 " faults: " + report.faults.front() +
-                                                 " 'crema verify' lists them; restore a backup, or what the journal still has, into a new "
-                                                 "directory with 'crema restore'.");
+  throw storage_error(storage_errc::corrupt,
+                      doubt + ", and it is not whole. The first of " + std::to_string(report.faults_total) +
+                          " faults: " + report.faults.front() +
+                          with_program_name(" 'crema verify' lists them; restore a backup, or what the journal still has, into a new "
+                                            "directory with 'crema restore'."));
 }
 
 void check_whole(store& s, const system_declaration& system, const progress_handler& progress) {
@@ -475,7 +480,8 @@ std::string to_text(const restore_report& report) {
   if (report.records > 0) out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time);
   out += "\n";
   for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
-  for (const auto& context : report.stopped) out.append("stays stopped: ").append(context).append("; see: crema context start\n");
+  for (const auto& context : report.stopped)
+    out.append("stays stopped: ").append(context).append(with_program_name("; see: crema context start\n"));
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   return out;
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -55,7 +56,8 @@ constexpr std::string_view making_key = "making", making_restored = "restored", 
 
 void refuse_unfinished_restore(const snapshot& s) {
   if (being_made(s) == making::restored)
-    refuse_format("this data was being restored, and that was not finished; run 'crema restore' again, into a new directory");
+    refuse_format(
+        with_program_name("this data was being restored, and that was not finished; run 'crema restore' again, into a new directory"));
 }
 
 void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
@@ -150,7 +152,8 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
   const auto tx = s.write();
   refuse_unfinished_restore(*tx);
   if (being_made(*tx) == making::views)
-    refuse_format("the views of this data were being made anew, and that was not finished; run 'crema verify --rebuild-views' on it");
+    refuse_format(with_program_name(
+        "the views of this data were being made anew, and that was not finished; run 'crema verify --rebuild-views' on it"));
   if (tx->get(table::meta, "format")) {
     check_version_and_system(*tx, system);
     const auto stored = read_number(*tx, table::meta, "partitions").value_or(0);

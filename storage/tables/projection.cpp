@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/text/program_name.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
@@ -84,8 +85,9 @@ void shown_records::resume(std::string_view checkpoint, const snapshot& s, const
       const auto sequence = in.varint();
       auto stored = read_record(s, sequence, types);
       if (!stored)
-        throw storage_error(storage_errc::corrupt, "a view waits for record " + std::to_string(sequence) +
-                                                       ", which is not in the journal; run: crema verify --rebuild-views");
+        throw storage_error(storage_errc::corrupt,
+                            "a view waits for record " + std::to_string(sequence) +
+                                with_program_name(", which is not in the journal; run: crema verify --rebuild-views"));
       waiting.push_back(std::move(stored));
     }
   }

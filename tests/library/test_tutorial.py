@@ -1,43 +1,92 @@
-"""docs/tutorial.md as its reader types it (tests/support/terminal.py), against the system that was built from it.
+"""docs/tutorial.md as its reader follows it (tests/support/terminal.py), against an installation. It ends with examples/tickets."""
 
-behaviors_tests is the binary of the tutorial's own tests here. `sh` blocks are how the reader builds; CMake did that. The code is extract.py's.
-"""
+import os
+import re
+import shutil
+import subprocess
 
 import pytest
+import requests
 
 import extract
-from crema import BINARY, REPOSITORY
-from terminal import CREMA, READS, Terminal, agrees, typed_in
+from crema import REPOSITORY
+from terminal import READS, Terminal, agrees, steps
 
-TUTORIAL = REPOSITORY / "docs" / "tutorial.md"
+BLOCKS = extract.blocks((REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8"))
+EXAMPLE = REPOSITORY / "examples" / "tickets"
 
 
-@pytest.fixture
-def terminal(tmp_path):
-    assert BINARY.exists(), f"{BINARY} is not built: build crema_tutorial and tutorial_tests, and set CREMA_BIN"
-    made = Terminal(tmp_path)
-    (tmp_path / "build/release/tests/behaviors_tests").symlink_to(BINARY.resolve().with_name("tutorial_tests"))
-    yield made
-    made.close()
+def files_in(directory):
+    names = (path.relative_to(directory) for path in directory.rglob("*") if path.is_file())
+    return {str(name): (directory / name).read_text() for name in names if name.parts[0] not in ("build", "data", "cluster")}
+
+
+def test_the_example_is_what_the_tutorial_ends_with(repository):
+    for block in BLOCKS:
+        if block.file:
+            extract.write(block, repository)
+    if os.environ.get("CREMA_WRITE_DOCS"):
+        shutil.rmtree(EXAMPLE, ignore_errors=True)
+        shutil.copytree(repository, EXAMPLE)
+    assert files_in(EXAMPLE) == files_in(repository), "change the tutorial or the template; CREMA_WRITE_DOCS=1 writes the example"
+
+
+def test_every_block_but_the_installation_is_written_or_typed():
+    assert [block for block in BLOCKS if not block.file and block.language != "console"] == BLOCKS[:1]
 
 
 @pytest.fixture(scope="module")
-def text():
-    return TUTORIAL.read_text(encoding="utf-8")
+def followed(installed, tmp_path_factory):
+    """The reader's terminal after the last step."""
+    terminal = Terminal(tmp_path_factory.mktemp("reader"), {**installed[1], "CXXFLAGS": "-Wall -Wextra -Wpedantic -Werror"})
+    try:
+        for block in BLOCKS:
+            if block.file:
+                extract.write(block._replace(text=terminal.here(block.text)), terminal.directory)
+            elif block.language == "console":
+                for command, shown in steps(block.text):
+                    terminal.type(command, shown)
+        yield terminal
+    finally:
+        terminal.close()
 
 
-def test_what_is_typed_prints_what_is_shown(text, terminal):
-    typed = typed_in(text)
-    assert len(typed) > 20
-    for command, shown in typed:
-        terminal.type(command, shown)
+def output_of(*command):
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60).stdout
 
 
-def test_every_block_is_code_or_is_typed(text):
-    for block in extract.blocks(text):
-        assert (block.file is not None) == (block.language in ("cpp", "diff")), block
-        assert block.language in ("cpp", "diff", "console", "sh"), block
-    assert [block.text for block in extract.blocks(text) if block.language == "sh"] == ["tools/build.sh release crema behaviors_tests\n"]
+@pytest.mark.builds
+def test_the_build_needs_nothing_of_this_repository(followed):
+    assert str(REPOSITORY) not in (followed.directory / "build/build.ninja").read_text()
+
+
+@pytest.mark.builds
+def test_the_program_speaks_of_itself(followed):
+    program = followed.directory / "build/tickets"
+    said = output_of(program, "--help")
+    commands = re.findall(r"^  ([a-z]+)  ", said.partition("Subcommands:")[2].partition("\n\n")[0], re.MULTILINE)
+    assert {"serve", "verify", "backup", "restore", "trace"} <= set(commands) and "new" not in commands
+    said += "".join(output_of(program, command, "--help") for command in commands) + output_of(program, "config", "explain")
+    assert not re.findall(r".*(?:(?<![/\w])crema (?!data)[a-z]|cafeteria|hotel|breakfast|\{system\}).*", said)
+    assert output_of(program, "srve") == "tickets: srve is not a command; did you mean: tickets serve\n"
+    assert "Start one with: tickets serve" in output_of(program, "outbox", "--url", f"http://{followed.address}")
+
+
+@pytest.mark.builds
+def test_the_program_has_the_allocator_and_the_paced_sync(followed):
+    program = followed.directory / "build/tickets"
+    assert {"fdatasync", "malloc_conf"} <= set(output_of("nm", "--dynamic", "--defined-only", program).split())
+    assert not re.findall(r" (?:malloc|free|_Znwm)@+GLIBC", output_of("nm", "--dynamic", "--undefined-only", program))
+
+
+@pytest.mark.builds
+def test_the_program_has_the_generic_pages_and_no_others(followed):
+    followed.type("build/tickets serve", "")
+    page = requests.get(f"http://{followed.address}/ui/console", timeout=10).text
+    assert 'data-system="tickets"' in page
+    script = requests.get(f"http://{followed.address}" + re.search(r'src="(/ui/[^"]+\.js)"', page)[1], timeout=10)
+    assert script.status_code == 200 and '"barista"' not in script.text
+    followed.type("kill $(cat data/lock)", "")
 
 
 @pytest.mark.parametrize("shown, said, is_so", [
@@ -54,27 +103,17 @@ def test_agreement(shown, said, is_so):
 
 
 def test_only_reading_commands_are_repeated():
-    for command in ("curl 127.0.0.1:8080/loans", "grep x y", f"{CREMA} events --id 2", f"{CREMA} verify --data data"):
+    for command in ("curl 127.0.0.1:8080/loans", "grep x y", "crema events --id 2", "build/tickets verify --data data"):
         assert READS.match(command), command
-    for command in ("curl -X PATCH x", "curl --json '{}' x", "kill 1", f"{CREMA} context stop copy", f"{CREMA} serve library"):
+    for command in ("curl -X PATCH x", "curl --json '{}' x", "kill 1", "crema context stop copy", "crema serve"):
         assert not READS.match(command), command
 
 
-def test_blocks_of_one_file_are_joined(tmp_path):
-    files = extract.files_of("```cpp file=a/b.hpp\none\n```\ntext\n```cpp file=a/b.hpp\ntwo\n```\n", tmp_path)
-    assert files == {"a/b.hpp": "one\ntwo\n"}
-
-
-def test_lines_are_added_behind_a_line_that_is_there_once(tmp_path):
-    (tmp_path / "list.cpp").write_text("a\nb\n")
-    fence = "```diff file=list.cpp\n{}\n```\n"
-    assert extract.files_of(fence.format(" a\n+x\n+y"), tmp_path) == {"list.cpp": "a\nx\ny\nb\n"}
-    for wrong in (" c\n+x", "-a", "+x\n@@"):
+def test_a_diff_changes_whole_lines_that_are_there_once():
+    assert extract.patched("a\nb\nab\n", " a\n+x\n@@\n-b\n+y\n") == "a\nx\ny\nab\n"
+    for wrong in (" c\n+x\n", "+x\n", "b\n", "-a\n"):
         with pytest.raises(extract.PageError):
-            extract.files_of(fence.format(wrong), tmp_path)
-    (tmp_path / "list.cpp").write_text("a\na\n")
-    with pytest.raises(extract.PageError):
-        extract.files_of(fence.format(" a\n+x"), tmp_path)
+            extract.patched("a\nb\na\n", wrong)
 
 
 def test_a_fence_that_cannot_be_read_is_an_error():

@@ -118,9 +118,10 @@ def machine(package, tmp_path_factory):
 
 @pytest.mark.skipif("CREMA_PACKAGE" in os.environ, reason="CREMA_PACKAGE was built before")
 def test_the_same_sources_give_the_same_package(package):
-    before = package.read_bytes()
+    made = [package, *package.parent.glob("crema-dev_*.deb"), *package.parent.glob("crema-*-source.tar.gz")]
+    before = [file.read_bytes() for file in made]
     subprocess.run([REPOSITORY / "tools" / "package.sh"], stdout=subprocess.DEVNULL, check=True)
-    assert package.read_bytes() == before
+    assert len(made) >= 3 and [file.name for file, was in zip(made, before) if file.read_bytes() != was] == []
 
 
 @pytest.mark.skipif("CREMA_PACKAGE" in os.environ, reason="CREMA_PACKAGE comes alone")
@@ -128,6 +129,18 @@ def test_what_it_is_made_of_is_listed(package):
     parts = {part["name"] for part in json.loads(package.with_suffix(".cdx.json").read_text())["components"]}
     assert parts >= {"libcaf-core0.17", "liblmdb0", "libboost1.81-dev", "raft", "preact"}
     assert not parts & {"catch2", "typescript"}  # these only help to make it
+
+
+@pytest.mark.skipif("CREMA_PACKAGE" in os.environ, reason="CREMA_PACKAGE comes alone")
+def test_the_development_package_depends_on_what_it_links(package, tmp_path):
+    dev = package.with_name(package.name.replace("crema_", "crema-dev_"))
+    depends = {entry.split()[0] for entry in Machine.run("dpkg-deb", "--field", dev, "Depends").split(", ")}
+    Machine.run("dpkg-deb", "--extract", dev, tmp_path)
+    linked = re.findall(r'"/.*/(lib.+)"', (tmp_path / "usr/lib/cmake/Crema/CremaLibraries.cmake").read_text())
+    owners = {Machine.run("dpkg", "--search", f"*/{name}").split(":")[0] for name in linked}
+    assert depends >= owners | {"g++", "cmake", "ninja-build"} and "libcaf-core0.17" in owners
+    assert not [name for name in depends if name.endswith("-dev") or name in ("crema", "systemd", "nodejs", "cargo")]
+    assert (tmp_path / "usr/include/crema/serve.hpp").is_file() and (tmp_path / "usr/lib/crema/libcrema_testing.a").is_file()
 
 
 @pytest.mark.parametrize("page", ["install.md", "backup.md"])

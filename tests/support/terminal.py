@@ -1,11 +1,11 @@
-"""A page's `console` blocks as its reader types them: in order, in one directory, against the binary under test.
+"""A page's `console` blocks as its reader types them: in order, in one directory.
 
   - "$ " begins a command; what is below it, up to the next one, is what it must print.
   - "…" stands for anything within a line; a line that is only "…" for any lines. Nothing shown: nothing printed. Exit code 0, always.
   - A command that only reads is repeated until it prints what is shown, as some things happen in their own time; any other runs once.
-  - `crema serve` and `./run.sh` go on in a terminal of their own, and count as started when the node is ready. `kill` is over when it has
-    ended: with 0, but for -9.
-  - 127.0.0.1:8080 is a free port here, and build/release/crema is CREMA_BIN.
+  - `PROGRAM serve` and `./run.sh` go on in a terminal of their own, and count as started when the node is ready. Nobody waits for a
+    command that ends with "&". `kill` is over when a node has ended: with 0, but for -9.
+  - The ports 8080 and 7000 are free ones here.
 """
 
 import json
@@ -17,11 +17,11 @@ import subprocess
 import requests
 
 import extract
-from crema import BINARY, START_DEADLINE_S, STOP_DEADLINE_S, free_port, wait_until
+from crema import START_DEADLINE_S, STOP_DEADLINE_S, free_port, wait_until
 
-CREMA = "build/release/crema"
-RUN = "#!/bin/sh\nexec build/release/crema serve ${1:-cafeteria}\n"  # what ./run.sh comes to, once everything is built
-READS = re.compile(rf"curl (?!.*(-X|--json|-d))|grep |{CREMA} (events|verify)")
+SERVES = re.compile(r"(\S+ serve|\./run\.sh)( [^|]*)?")
+READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|verify|health|cluster status)")
+COMMAND_DEADLINE_S = 400  # it may be a build
 ANSWER_DEADLINE_S = 20
 
 
@@ -47,30 +47,37 @@ def agrees(shown, said):
 
 
 class Terminal:
-    """Where the reader types, and the node in the other one."""
+    """Where the reader types, and the nodes in other ones."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, environment=os.environ):
         self.directory = directory
-        self.address = f"127.0.0.1:{free_port()}"
-        self.environment = {**os.environ, "CREMA_HTTP__LISTEN": self.address, "CREMA_URL": f"http://{self.address}", "HTTPIE_CONFIG_DIR": str(directory)}
-        self.node = None
-        self.output = directory / "crema.out"
-        (directory / "build/release/tests").mkdir(parents=True)
-        (directory / CREMA).symlink_to(BINARY.resolve())
-        (directory / "run.sh").write_text(RUN)
-        (directory / "run.sh").chmod(0o755)
+        self.ports = {":8080": f":{free_port()}", ":7000": f":{free_port()}"}
+        self.address = self.here("127.0.0.1:8080")
+        self.environment = {**environment, "CREMA_HTTP__LISTEN": self.address, "CREMA_URL": f"http://{self.address}", "HTTPIE_CONFIG_DIR": str(directory)}
+        self.nodes = []
+        self.output = directory / "nodes.out"
         # A person's terminal is not there: HTTPie would wait for a body from it, and would not tell a refusal by its exit code.
         (directory / "config.json").write_text(json.dumps({"default_options": ["--ignore-stdin", "--check-status", "--pretty=none"]}))
 
+    def here(self, text):
+        """With this terminal's ports."""
+        return re.sub("|".join(self.ports), lambda port: self.ports[port[0]], text)
+
     def type(self, command, shown):
-        here = [text.replace("127.0.0.1:8080", self.address) for text in (command, shown)]
-        if command.startswith((f"{CREMA} serve ", "./run.sh")):
-            self.serve(*here)
+        command, shown = self.here(command), self.here(shown)
+        if command.startswith("cd "):
+            self.directory /= command.removeprefix("cd ")
+        elif command.endswith(" &"):
+            self.start(command.removesuffix(" &"))
+        elif SERVES.fullmatch(command):
+            self.serve(command, shown)
         else:
-            differs = self.read(*here) if READS.match(command) else self.run(*here)
+            differs = self.read(command, shown) if READS.match(command) else self.run(command, shown)
             assert differs is None, differs
         if command.startswith("kill "):
-            assert self.node.wait(STOP_DEADLINE_S) == (-signal.SIGKILL if "-9" in command else 0), self.said()
+            ended = wait_until(lambda: next((node for node in self.nodes if node.poll() is not None), None), STOP_DEADLINE_S, "the node's end")
+            self.nodes.remove(ended)
+            assert ended.returncode == (-signal.SIGKILL if "-9" in command else 0), self.said()
 
     def read(self, command, shown):
         """As run(), when it has had its time."""
@@ -82,21 +89,26 @@ class Terminal:
 
     def run(self, command, shown):
         """None if it printed what is shown, else what is wrong."""
-        done = subprocess.run(["bash", "-c", command], cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=60)
+        done = subprocess.run(["bash", "-c", command], cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=COMMAND_DEADLINE_S)
         if done.returncode == 0 and agrees(shown, done.stdout):
             return None
         return f"$ {command}\n{done.stdout}\n(exit code {done.returncode}) {done.stderr}\nThe page shows:\n{shown}\nThe node said:\n{self.said()}"
 
+    def start(self, command):
+        if not self.nodes:
+            self.output.write_text("")
+        with open(self.output, "ab") as out:
+            self.nodes.append(subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=self.directory, env=self.environment, stdout=out, stderr=out))
+
     def serve(self, command, shown):
-        assert self.node is None or self.node.poll() is not None, "one node runs already"
-        with open(self.output, "wb") as out:
-            self.node = subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=self.directory, env=self.environment, stdout=out, stderr=out)
+        assert not self.nodes, "one node runs already"
+        self.start(command)
         wait_until(self.is_ready, START_DEADLINE_S, "readiness")
         if shown:
             wait_until(lambda: any(agrees(shown, line) for line in self.said().splitlines()), ANSWER_DEADLINE_S, f"'{shown}' in the node's terminal")
 
     def is_ready(self):
-        assert self.node.poll() is None, f"crema ended with {self.node.returncode}:\n{self.said()}"
+        assert self.nodes[0].poll() is None, f"the node ended with {self.nodes[0].returncode}:\n{self.said()}"
         try:
             return requests.get(f"http://{self.address}/actuator/health/readiness", timeout=2).status_code == 200
         except requests.RequestException:
@@ -106,6 +118,6 @@ class Terminal:
         return self.output.read_text(errors="replace") if self.output.exists() else ""
 
     def close(self):
-        if self.node is not None and self.node.poll() is None:
-            self.node.kill()
-            self.node.wait(STOP_DEADLINE_S)
+        for node in self.nodes:
+            node.kill()
+            node.wait(STOP_DEADLINE_S)

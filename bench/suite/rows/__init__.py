@@ -1,6 +1,6 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import access, again, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances, kafka, messages, pages, post, profile, rival, scale, single, stored
+from suite.rows import access, again, author, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances, kafka, messages, pages, post, profile, rival, scale, single, stored
 
 ROWS = {
     "post": post.measure,
@@ -29,5 +29,6 @@ ROWS = {
     "pages": pages.measure,
     "curve": curve.measure,
     "profile": profile.measure,
+    "author": author.measure,
     "build": build.measure,
 }

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "app/commands/system_catalog.hpp"
+#include "base/text/program_name.hpp"
 #include "tests/app/cli/canned_node.hpp"
 #include "tests/support/environment_variable.hpp"
 #include "tests/support/source_directory.hpp"
@@ -120,6 +122,26 @@ TEST_CASE("cli: help teaches with examples and is a success") {
     CAPTURE(words);
     CHECK((help.find("crema COMMAND --help") != std::string::npos) == words.empty());  // what stands below all commands
   }
+}
+
+TEST_CASE("cli: given another program, then its help and errors have its name, and paths stay as they are") {
+  set_program_name("tickets");
+  const auto help = crema({"restore", "--help"}), wrong = crema({"srve"});
+  set_program_name("crema");
+  CHECK_THAT(help.out, Contains("\n  tickets restore /var/backups/crema-1 ") && !Contains("crema restore"));
+  CHECK(wrong.err == "tickets: srve is not a command; did you mean: tickets serve\n");
+}
+
+TEST_CASE("cli: a program has at least one system, and no two of the same name") {
+  const declare_system shop = [] {
+    system_declaration declared;
+    declared.name = "shop";
+    return declared;
+  };
+  using list = std::vector<declare_system>;
+  CHECK(commands::system_catalog(list{shop}).find("shop").name == "shop");
+  CHECK_THROWS_WITH(commands::system_catalog(list{}), Contains("program.systems is empty"));
+  CHECK_THROWS_WITH(commands::system_catalog(list{shop, shop}), Contains("two systems called 'shop'"));
 }
 
 TEST_CASE("cli: a wrong command line is usage, with the nearest right command") {

@@ -6,6 +6,7 @@ import type { Declaration } from "../../core/declaration";
 import { duration, number } from "../../core/format";
 import { read } from "../../core/node";
 import { prefix, systemName } from "../../core/site";
+import { pagesOfSystem } from "../../pages";
 import { useDeclaration } from "../../parts/declared";
 import { notifyFailure } from "../../parts/notices";
 import { type Column, Table } from "../../parts/table";
@@ -338,7 +339,7 @@ function useLeftovers(): boolean {
 export function Drills() {
   const { data } = useDeclaration();
   const isBack = useLeftovers();
-  const subject = subjects[systemName];
+  const subject = pagesOfSystem.length > 0 ? subjects[systemName] : undefined; // not by the name alone
   return (
     <section>
       <h2>{say("drills")}</h2>

@@ -1,0 +1,48 @@
+// The declaration: which contexts there are, what they accept over HTTP, and how they react to each other.
+#include "system.hpp"
+
+#include <crema/system_builder.hpp>
+
+#include "order.hpp"
+#include "sales.hpp"
+
+namespace domain {
+
+system_declaration declare() {
+  system_builder s("tickets");
+
+  s.context<order>("order", "order", "orders")
+      .handles<place_order, pay_order, expire_order, cancel_order>()
+      .records<order_placed, order_paid, order_expired, order_canceled>()
+      .asks<take_seat>()
+      .lives_with<place_order>(&show_id::show_id)
+      .on_create<place_order>()
+      .on_action<pay_order>("pay")
+      .on_action<cancel_order>("cancel")
+      .finder("findByBuyer", &order::customer);
+
+  s.context<seat>("seat", "seat", "seats")
+      .handles<take_seat, release_seat>()
+      .records<seat_taken, seat_released>()
+      .keyed_by<take_seat, release_seat>([](const auto& c) { return std::to_string(c.show_id) + "/" + c.seat_name; })
+      .lives_with<take_seat, release_seat>(&show_id::show_id);
+
+  const auto its_seats = [](const auto& e, const event_meta& m) {
+    std::vector<release_seat> all;
+    for (const auto& name : e.seats) all.push_back(compose<release_seat>(e, seat_name{name}, order_id{m.number()}));
+    return all;
+  };
+  s.whenever<order_expired>().tell_each<release_seat>(its_seats);
+  s.whenever<order_canceled>().tell_each<release_seat>(its_seats);
+
+  const auto seat_count = [](const auto& e) { return e.seats.size(); };
+  s.book("seats", "An order that is placed or paid has all of its seats.")
+      .left("orders", adds<order_placed>(seat_count), takes<order_expired, order_canceled>(seat_count))
+      .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, takes<seat_released>);
+
+  s.view<sales>("order", "sale", "sales").takes<order_paid>();
+
+  return std::move(s).build();
+}
+
+}  // namespace domain

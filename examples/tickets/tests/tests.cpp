@@ -1,0 +1,64 @@
+#include <crema/testing.hpp>
+#include <set>
+
+#include "order.hpp"
+#include "system.hpp"
+
+using namespace crema::testing;
+using namespace domain;
+
+const order_details details{customer{"Ann"}, show_id{7}, seats{{"A1", "A2"}}};
+const order_placed placed = compose<order_placed>(details, status{order_status::placed});
+const order_canceled canceled = compose<order_canceled>(details, status{order_status::canceled});
+
+void an_order_is_canceled_once() {
+  history<order>::of(placed).when(cancel_order{}).then(canceled);
+  history<order>::of(placed, canceled).when(cancel_order{}).then_rejected(rejection_kind::conflict);
+}
+
+void an_order_survives_a_crash() {
+  test_node node(declare());
+  const auto id = node.create(compose<place_order>(details));
+  node.crash_and_restart();
+  expect(node.row<order>(id).status == order_status::placed, "the order is still placed");
+}
+
+void seats_are_held_for_ten_minutes() {
+  test_node node(declare());
+  const auto first = node.create(compose<place_order>(details));
+  const auto second = compose<place_order>(details, seats{{"A2", "A3"}});
+  node.advance(std::chrono::seconds(599));
+  expect(!node.try_create(second), "seat A2 is still held");
+  node.advance(std::chrono::seconds(1));
+  expect(node.row<order>(first).status == order_status::expired, "the first order has expired");
+  node.create(second);
+  node.verify();
+}
+
+void no_seat_is_sold_twice(const system_data& end) {
+  std::set<std::pair<std::int64_t, std::string>> sold;
+  for (const auto& [id, o] : end.rows<order>())
+    if (o.status == order_status::paid)
+      for (const auto& name : o.seats) expect(sold.emplace(o.show_id, name).second, "seat " + name + " is in one paid order");
+}
+
+void simulate(std::size_t nodes, std::uint64_t seeds) {
+  simulation(declare)
+      .nodes(nodes)
+      .seeds(seeds)
+      .values("showId", {"1", "2", "3"})
+      .values("seats", {R"(["A1"])", R"(["A1","A2"])", R"(["A3","A2"])", R"(["B1","B2","B3"])"})
+      .invariant("no seat is sold twice", no_seat_is_sold_twice)
+      .run();
+}
+
+int main(int argc, char** argv) {
+  return run_tests(argc, argv,
+                   {
+                       {"rule: an order is canceled once", an_order_is_canceled_once},
+                       {"node: an order survives a crash", an_order_survives_a_crash},
+                       {"node: seats are held for ten minutes", seats_are_held_for_ten_minutes},
+                       {"simulation: one node", [] { simulate(1, 20); }},
+                       {"simulation: three nodes", [] { simulate(3, 5); }},
+                   });
+}

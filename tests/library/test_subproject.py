@@ -1,0 +1,82 @@
+"""Crema as a part of another build, by the lines of docs/library.md. The user's project is that of `crema new`."""
+
+import json
+import os
+import re
+import subprocess
+
+import pytest
+import requests
+
+import extract
+import installation
+from crema import BINARY, REPOSITORY
+from terminal import Terminal
+
+WAYS = ("FetchContent", "add_subdirectory")
+LINES = [block.text for block in extract.blocks((REPOSITORY / "docs/library.md").read_text(encoding="utf-8")) if block.language == "cmake"]
+# Names that Crema's own build has, too.
+OWN_TARGETS = "".join(f"add_custom_target({name})\n" for name in ("core", "storage", "http", "config", "pages", "check", "bench", "crema"))
+
+
+def run(*command, **options):
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **{"timeout": 300, **options})
+    assert done.returncode == 0, done.stdout[-6000:]
+    return done.stdout
+
+
+def depend_by(way, repository):
+    """Returns the environment to build in."""
+    lists = repository / "CMakeLists.txt"
+    lists.write_text(re.sub(r"find_package\(Crema.*\n", OWN_TARGETS + next(lines for lines in LINES if way in lines), lists.read_text()))
+    archive = repository / "crema-source.tar.gz"
+    run(REPOSITORY / "tools/pack-source.sh", BINARY.parent, archive)
+    if way == "FetchContent":
+        return installation.without(("node", "npm"), repository.parent / "bin")
+    run("tar", "--extract", "--file", archive, "--exclude=crema/web/generic", cwd=repository)  # as Git has it
+    return dict(os.environ)
+
+
+def sources_of(repository):
+    return {path: path.stat().st_mtime_ns for path in (repository / "crema").rglob("*")}
+
+
+@pytest.mark.builds
+@pytest.mark.parametrize("way", WAYS)
+def test_a_subproject_leaves_the_users_build_alone(repository, way):
+    environment = depend_by(way, repository)
+    before = sources_of(repository)
+    build = repository / "build"
+    run("cmake", "-B", build, "-G", "Ninja", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", cwd=repository, env=environment)
+    assert sources_of(repository) == before
+
+    steps = run("ninja", "-C", build, "-t", "commands", "all")
+    assert not re.search(r"-Werror |behaviors/|ccache", steps)
+    assert ("build-pages.sh" in steps) == (way == "add_subdirectory")
+    assert re.search(r"--target-dir (\S+)", steps)[1].startswith(f"{build}/")
+    assert "Total Tests: 1\n" in run("ctest", "--test-dir", build, "--show-only")
+    run("cmake", "--install", build, "--prefix", repository / "installed")
+    assert not (repository / "installed").exists()
+
+    main = next(unit["command"] for unit in json.loads((build / "compile_commands.json").read_text()) if unit["file"] == str(repository / "main.cpp"))
+    flags = {word for word in main.split() if word.startswith("-") and not re.fullmatch(r"-I.*/(src|include)", word)}
+    assert flags == {"-O3", "-DNDEBUG", "-std=gnu++20", "-o", "-c"}
+    run("sh", "-c", f"{main} -fsyntax-only", cwd=build)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("way, generator", zip(WAYS, ("Ninja", "Unix Makefiles")))
+def test_a_subproject_builds_passes_its_tests_and_serves(repository, way, generator):
+    environment = depend_by(way, repository)
+    before = sources_of(repository)
+    run("cmake", "-B", "build", "-G", generator, "-DCMAKE_CXX_FLAGS_RELEASE=-O0", cwd=repository, env=environment)
+    run("cmake", "--build", "build", "--parallel", str(os.cpu_count()), cwd=repository, env=environment, timeout=1700)
+    run("ctest", "--test-dir", "build", "--output-on-failure", cwd=repository)
+    assert sources_of(repository) == before
+    terminal = Terminal(repository)
+    try:
+        terminal.type("build/tickets serve", "")
+        assert requests.post(f"http://{terminal.address}/orders", json={"customer": "Ann"}, timeout=20).status_code == 201
+        assert 'data-system="tickets"' in requests.get(f"http://{terminal.address}/ui/", timeout=20).text
+    finally:
+        terminal.close()

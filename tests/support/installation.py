@@ -1,0 +1,25 @@
+"""Crema as its user has it: the build of CREMA_BIN, installed, on a machine whose Node.js and Rust do not work."""
+
+import os
+import subprocess
+
+from crema import BINARY
+
+NOT_NEEDED = ("node", "npm", "npx", "cargo", "rustc", "protoc")
+
+
+def without(programs, directory):
+    """An environment in which these programs fail."""
+    directory.mkdir(parents=True, exist_ok=True)
+    for name in programs:
+        (directory / name).write_text(f"#!/bin/sh\necho {name} must not be needed >&2\nexit 1\n")
+        (directory / name).chmod(0o755)
+    return {**os.environ, "PATH": f"{directory}:{os.environ['PATH']}"}
+
+
+def install(prefix):
+    """Returns the environment of its user. The installation is moved once, so nothing in it can depend on where it was installed."""
+    first = prefix.with_name("first prefix")
+    subprocess.run(["cmake", "--install", BINARY.parent, "--prefix", first], stdout=subprocess.DEVNULL, check=True, timeout=120)
+    first.rename(prefix)
+    return without(NOT_NEEDED, prefix / "bin")
