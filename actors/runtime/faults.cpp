@@ -67,7 +67,7 @@ rejection unknown_context(std::string_view name, const system_declaration& syste
   std::string all;
   for (const auto k : known) all.append(all.empty() ? "" : ", ").append(k);
   return bad("target", "names '" + std::string(name.substr(0, 64)) + "', which is no context here; " +
-                           (near.empty() ? "there are: " + all + ", and journal, node, timers, housekeeper, bookkeeper, root."
+                           (near.empty() ? "there are: " + all + ", and journal, node, timers, housekeeper, bookkeeper, builder, root."
                                          : "did you mean '" + std::string(near) + "'?"));
 }
 
@@ -119,7 +119,7 @@ bool covers(const fault_target& t, std::uint16_t context, std::uint64_t id) {
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions) {
   if (text == "journal") return fault_target{scope::journal};
   if (text == "node") return fault_target{scope::node};
-  if (text == "root" || text == "timers" || text == "housekeeper" || (text == "bookkeeper" && !system.books.empty()))
+  if (text == "root" || text == "timers" || text == "housekeeper" || text == "builder" || (text == "bookkeeper" && !system.books.empty()))
     return fault_target{scope::child, 0, 0, 0, std::string(text)};
   if (const auto arrow = text.find("->"); arrow != std::string_view::npos) {
     const auto from = text.substr(0, arrow), to = text.substr(arrow + 2);

@@ -32,6 +32,7 @@ actors::runtime_settings small_steps(std::uint32_t size = step_size) {
   actors::runtime_settings s;
   s.partitions = 2;
   s.build_step_size = size;
+  s.faults_enabled = true;
   return s;
 }
 
@@ -276,6 +277,18 @@ TEST_CASE("builds: given a crash after any commit of any kind of build, then rea
     if (next.sales) CHECK(n.revenue() == 2500 * static_cast<std::int64_t>(n.list("orders")->total));
     n.check_finished();
   }
+}
+
+TEST_CASE("builds: given a builder that is killed while its step waits for the disk, then its successor does not repeat that step") {
+  office n({.sales = true, .wider_rows = true}, data_of({.sales = true}));
+  n.round();
+  n.run_actors();
+  REQUIRE(n.node().add_fault({{"target", "builder"}, {"kind", "crash"}, {"count", 1}}));
+  n.advance_without_disk(milliseconds(100));
+  CHECK(n.shared().board.all().at("builder").restarts == 1);
+  n.finish();
+  CHECK(n.list("sales")->total == old_orders);
+  n.check_finished();
 }
 
 TEST_CASE("builds: a restart goes on where the build was, and a step takes runtime.buildStepSize records or rows") {
