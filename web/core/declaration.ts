@@ -13,9 +13,20 @@ export interface Limits {
   readonly maxLength?: number;
 }
 
+/** The currencies that do not have two digits behind the point, with a blank between two. */
+interface MinorDigits {
+  readonly digits0: string;
+  readonly digits3: string;
+}
+
 export interface FieldType extends Limits {
   readonly name: string;
-  readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo";
+  readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo" | "record" | "list" | "money";
+  /** Of a record or money, its fields. Of a list one, which describes each item. */
+  readonly parts?: readonly FieldType[];
+  readonly minItems?: number;
+  readonly maxItems?: number;
+  readonly minorDigits?: MinorDigits;
   readonly required: boolean;
   readonly choices?: readonly string[];
   readonly meaning?: string;
@@ -68,6 +79,10 @@ interface Schema {
   readonly const?: Value;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
+  readonly items?: Schema;
+  readonly minItems?: number;
+  readonly maxItems?: number;
+  readonly "x-money"?: MinorDigits;
   readonly anyOf?: readonly Schema[];
   readonly readOnly?: boolean;
   readonly description?: string;
@@ -108,6 +123,8 @@ function kindOf(name: string, schema: Schema): FieldType["kind"] {
   if (schema.enum?.includes(true)) return "yesNo";
   if (schema.enum) return "choice";
   const type = Array.isArray(schema.type) ? schema.type[0] : schema.type;
+  if (type === "array") return "list";
+  if (type === "object") return schema["x-money"] ? "money" : "record";
   if (type === "boolean") return "yesNo";
   if (type === "integer" || type === "number") return "number";
   if (schema.format === "date") return "date";
@@ -134,6 +151,15 @@ function limitsOf(kind: FieldType["kind"], schema: Schema): Partial<FieldType> {
   return {};
 }
 
+function partsOf(name: string, kind: FieldType["kind"], schema: Schema): Partial<FieldType> {
+  const { items = {}, minItems = 0, maxItems = 0, properties = {}, required = [], "x-money": minorDigits } = schema;
+  if (kind === "list") return { parts: [fieldOf(name, items, true)], minItems, maxItems };
+  if (kind !== "record" && kind !== "money") return {};
+  const names = new Set([...required, ...Object.keys(properties)]); // `required` is in the order of the declaration
+  const parts = [...names].map(part => fieldOf(part, properties[part] ?? {}, required.includes(part)));
+  return { parts, ...(minorDigits && { minorDigits }) };
+}
+
 function fieldOf(name: string, described: Schema, required: boolean): FieldType {
   const schema = answeredForm(described);
   const kind = kindOf(name, schema);
@@ -143,8 +169,9 @@ function fieldOf(name: string, described: Schema, required: boolean): FieldType 
     kind,
     required,
     ...limitsOf(kind, schema),
+    ...partsOf(name, kind, schema),
     ...(schema.description && { meaning: schema.description }),
-    ...(example !== undefined && { example: String(example) }),
+    ...(example !== undefined && typeof example !== "object" && { example: String(example) }),
   };
 }
 

@@ -4,6 +4,10 @@ import { Problem, read, request, versionOf } from "./node";
 
 export type Value = string | number | boolean | null;
 
+/** In a form, a record or a list is its JSON text. */
+export const asValue = (value: unknown): Value =>
+  typeof value === "object" && value !== null ? JSON.stringify(value) : ((value ?? null) as Value);
+
 /** A field that was changed: what the form showed before, and what stands there now. */
 export interface Edit {
   readonly name: string;
@@ -41,7 +45,7 @@ export const changesOf = (edits: readonly Edit[]) => Object.fromEntries(edits.ma
 export async function save<R extends object>({ path, method = "PATCH", row, edits, bodyOf }: Saving<R>): Promise<void> {
   let now = row;
   for (let tries = 1; ; ++tries) {
-    const found = edits.map(edit => ({ ...edit, theirs: (now[edit.name as keyof R] ?? null) as Value }));
+    const found = edits.map(edit => ({ ...edit, theirs: asValue(now[edit.name as keyof R]) }));
     const both = found.filter(({ before, mine, theirs }) => theirs !== before && theirs !== mine);
     if (both.length > 0) throw new Conflict(both);
     try {

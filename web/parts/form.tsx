@@ -24,6 +24,8 @@ export interface Field extends Limits {
   /** Texts to choose from; others may be typed, too. */
   readonly suggestions?: readonly string[];
   readonly hint?: string | undefined;
+  /** In place of the usual input. It has a hidden input of this name, which gets the event "put" when the form sets its value. */
+  readonly control?: ComponentChildren;
 }
 
 export type Values = Record<string, string | number | boolean>;
@@ -123,6 +125,7 @@ function put(form: HTMLFormElement, { name, required }: Field, value: Value): vo
   const input = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement;
   if (input instanceof HTMLInputElement && input.type === "checkbox") input.checked = value === true;
   else if (value !== null || !(input instanceof HTMLSelectElement && required)) input.value = String(value ?? "");
+  input.dispatchEvent(new Event("put"));
 }
 
 /** What was changed in a form, compared with what it had shown. */
@@ -165,6 +168,9 @@ function useEdited(fields: readonly Field[]) {
   };
 }
 
+/** "lines" of "lines[2].qty". */
+const outermost = (path = "") => path.replace(/[.[].*/, "");
+
 const text = (value: Value) => String(value ?? "–");
 
 /** Both values of a field that two have changed, and what to do next. */
@@ -201,8 +207,8 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
       if (why instanceof Conflict) {
         edited.see(why);
         setMeanwhile(why.fields);
-      } else if (why instanceof Problem && why.field && fields.some(field => field.name === why.field))
-        setRefusal({ field: why.field, reason: reasonOf(why) });
+      } else if (why instanceof Problem && fields.some(field => field.name === outermost(why.field)))
+        setRefusal({ field: outermost(why.field), reason: reasonOf(why) });
       else notifyFailure(why);
     }
   };
@@ -223,8 +229,8 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
         const inputId = `${id}-${field.name}`;
         return (
           <div class={field.kind === "yesNo" ? "field yesNo" : "field"} key={field.name}>
-            <label for={inputId}>{field.label}</label>
-            <Input field={field} id={inputId} refused={refused} />
+            {field.control ? <span aria-hidden="true">{field.label}</span> : <label for={inputId}>{field.label}</label>}
+            {field.control ?? <Input field={field} id={inputId} refused={refused} />}
             {(refused || field.hint) && (
               <small id={`${inputId}-about`} class={refused ? "refused" : ""}>
                 {refused ?? field.hint}

@@ -93,8 +93,23 @@ export type components = {
              * @example 1
              */
             readonly roomId: number;
-            /** @description Arrival, departure and booking of each stay. */
-            readonly stays: string;
+            /** @description The stays that are taken, by arrival. */
+            readonly stays: {
+                /** Format: int64 */
+                booking: number;
+                /**
+                 * Format: date
+                 * @description The day of departure: after the day of arrival.
+                 * @example 2021-05-08
+                 */
+                endDate: string;
+                /**
+                 * Format: date
+                 * @description The day of arrival.
+                 * @example 2021-05-05
+                 */
+                startDate: string;
+            }[];
         };
         /** mypage */
         mypage: {

@@ -1,16 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  addDays,
-  addMonths,
-  choose,
-  dayOfWeek,
-  inMonth,
-  isTaken,
-  nightsOf,
-  overlapping,
-  weeksOf,
-} from "../pages/days";
+import { addDays, addMonths, choose, dayOfWeek, inMonth, isTaken, nightsOf, overlapping, weeksOf } from "../pages/days";
 
 const stay = (startDate: string, endDate: string) => ({ startDate, endDate });
 

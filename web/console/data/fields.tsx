@@ -1,9 +1,11 @@
 // Declared fields as values on a page and as inputs of a form, and what was filled in as the body of a request.
 
 import type { Command, FieldType } from "../../core/declaration";
-import { changesOf, type Edit } from "../../core/edits";
+import { asValue, changesOf, type Edit } from "../../core/edits";
 import type { Field, Values } from "../../parts/form";
 import { Badge, Time } from "../../parts/values";
+import { isNested, partsTaken, textOf } from "./nested";
+import { NestedInput } from "./nested_input";
 import { say } from "./texts";
 
 type Known = Readonly<Record<string, unknown>>;
@@ -17,16 +19,28 @@ export function inputOf(field: FieldType, row: Known = {}): Field {
   return {
     ...field,
     label: name,
-    kind: kind === "time" ? "text" : kind,
+    kind: kind === "time" || kind === "record" || kind === "list" || kind === "money" ? "text" : kind,
+    control: isNested(field) ? <NestedInput field={field} /> : undefined,
     choices: choices?.map(choice => ({ value: choice, label: choice })),
-    value: row[name] as Field["value"],
+    value: name in row ? asValue(row[name]) : undefined,
     hint: hintOf(field) || undefined,
   };
 }
 
+/** The form has a record or a list as JSON text. */
+function withNested(fields: readonly FieldType[], values: Known): Known {
+  const parsed = fields
+    .filter(field => isNested(field) && field.name in values)
+    .map(field => {
+      const value = values[field.name];
+      return [field.name, partsTaken(field, typeof value === "string" ? JSON.parse(value) : value)];
+    });
+  return { ...values, ...Object.fromEntries(parsed) };
+}
+
 /** What makes a row. */
-export const bodyOfNew = ({ status }: Command, values: Values): Known => ({
-  ...values,
+export const bodyOfNew = ({ status, fields }: Command, values: Values): Known => ({
+  ...withNested(fields, values),
   ...(status !== undefined && { status }),
 });
 
@@ -40,17 +54,18 @@ export function bodyOfChange({ status, fields, method }: Command, edits: readonl
   const others = fields.filter(
     ({ name, required }) => (isWhole || required) && !edits.some(edit => edit.name === name),
   );
-  return {
+  return withNested(fields, {
     ...Object.fromEntries(others.map(({ name }) => [name, now[name] ?? values[name]])),
     ...changesOf(mine),
     ...(status !== undefined && { status }),
-  };
+  });
 }
 
 /** One value of a row, by the kind that was declared. */
-export function Value({ field: { kind, name }, value }: { field: FieldType; value: unknown }) {
+export function Value({ field, value }: { field: FieldType; value: unknown }) {
+  const { kind, name } = field;
   if (value === null || value === undefined || value === "") return <span class="muted">–</span>;
   if (kind === "time") return <Time at={String(value)} />;
   if (name === "status") return <Badge>{String(value)}</Badge>;
-  return <>{typeof value === "object" ? JSON.stringify(value) : String(value)}</>;
+  return <>{textOf(field, value)}</>;
 }

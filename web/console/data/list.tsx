@@ -99,7 +99,18 @@ const LISTED_MOST = 400_000; // browsers draw no higher element
 const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
 const NEWEST_FIRST = "created,desc";
 
-const widths = { text: 11, phone: 9, number: 7, date: 8, time: 9, choice: 10, yesNo: 5 };
+const widths = {
+  text: 11,
+  phone: 9,
+  number: 7,
+  date: 8,
+  time: 9,
+  choice: 10,
+  yesNo: 5,
+  money: 9,
+  record: 20,
+  list: 20,
+};
 
 /** In rem: room for what is mostly in such a field, and for its name. */
 const widthOf = ({ kind, name }: FieldType) => Math.max(widths[kind], name.length * 0.62 + 2);
@@ -212,9 +223,15 @@ export function RowList({ collection, path, empty }: Props) {
           <thead>
             <tr aria-rowindex={1}>
               <SortBy name="id" label={say("number")} />
-              {collection.fields.map(({ name, kind }) => (
-                <SortBy key={name} name={name} label={name} isNumber={kind === "number"} />
-              ))}
+              {collection.fields.map(({ name, kind, parts }) =>
+                parts ? (
+                  <th key={name} scope="col">
+                    {name}
+                  </th>
+                ) : (
+                  <SortBy key={name} name={name} label={name} isNumber={kind === "number"} />
+                ),
+              )}
             </tr>
           </thead>
           <tbody>

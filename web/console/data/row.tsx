@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Collection, Command } from "../../core/declaration";
+import { asValue } from "../../core/edits";
 import { type NodeEvent, readPastEvents } from "../../core/events";
 import { useLoaded } from "../../core/live";
 import { request } from "../../core/node";
@@ -27,12 +28,14 @@ interface Change {
 /** What an event says that the one before it did not. */
 export function changesOf(event: NodeEvent, before: NodeEvent | undefined): readonly Change[] {
   return Object.keys(event)
-    .filter(name => !ofTheEvent.has(name) && event[name] !== before?.[name])
+    .filter(
+      name => !ofTheEvent.has(name) && (before?.[name] === undefined || asValue(event[name]) !== asValue(before[name])),
+    )
     .filter(name => before !== undefined || (event[name] !== null && event[name] !== ""))
     .map(name => ({ name, before: before?.[name], after: event[name] }));
 }
 
-const shown = (value: unknown) => (value === null || value === undefined ? "–" : String(value));
+const shown = (value: unknown) => String(asValue(value) ?? "–");
 
 /** The events of a row, each with what it changed. */
 function History({ path, turn }: { path: string; turn: number }) {

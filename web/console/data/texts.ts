@@ -1,6 +1,9 @@
 import { texts } from "../../core/texts";
 
 export const say = texts({
+  addItem: ["Add to {name}", "{name}에 추가"],
+  fillIn: ["Fill in {name}", "{name} 입력"],
+  removePart: ["Remove {name}", "{name} 삭제"],
   about: [
     "Everything that the system keeps, as it declares it. Choose a collection.",
     "시스템이 선언한 그대로, 보관 중인 모든 데이터입니다. 컬렉션을 선택하세요.",
