@@ -138,6 +138,10 @@ crema_add_program(box_office SOURCES ${CMAKE_SOURCE_DIR}/tests/builds/box_office
 target_link_libraries(box_office PRIVATE crema_flags)
 target_compile_options(box_office PRIVATE -O0)
 crema_pytest(builds 200)
+crema_add_program(baskets SOURCES ${CMAKE_SOURCE_DIR}/tests/nested/main.cpp)
+target_link_libraries(baskets PRIVATE crema_flags)
+target_compile_options(baskets PRIVATE -O0)
+crema_pytest(nested 60)
 crema_pytest(kafka 1800 -m long)
 crema_pytest(kafka:everyday 600 -m "not long")
 crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and the Kubernetes API

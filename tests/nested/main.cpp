@@ -1,0 +1,5 @@
+#include <crema/serve.hpp>
+
+#include "baskets.hpp"
+
+int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "baskets", .systems = {crema::baskets::declaration}}); }

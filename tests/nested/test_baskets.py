@@ -1,0 +1,198 @@
+"""Records, lists and money in a real program (baskets.hpp): over HTTP, on disk, in PostgreSQL and in the console."""
+
+import csv
+import io
+import json
+import subprocess
+
+import jsonschema
+import pytest
+from playwright.sync_api import expect
+
+from crema import BINARY, nothing_under_way, wait_until
+from postgresql import PROGRAMS, Database
+
+PROGRAM = BINARY.parent / "tests" / "baskets"
+PHONE = "01012345678"
+
+
+def line(name="tea", amount=1250, currency="EUR", qty=1):
+    return {"name": name, "qty": qty, "price": {"amount": amount, "currency": currency}}
+
+
+FULL = {"lines": [line(qty=2), line('"milk"\t\\', 5, qty=0)], "seats": [7, 8, 7], "contacts": [{"phone": PHONE, "card": "1111"}],
+        "delivery": {"city": "Busan", "day": None, "at": "2021-02-25T04:28:24.716+0000", "weight": 0.000001, "rings": False},
+        "grid": [[1, None, 0], []]}
+
+
+@pytest.fixture
+def start(make_node):
+    return lambda settings=None, **options: make_node(settings, system="baskets", binary=PROGRAM, **options)
+
+
+def create(node, **fields):
+    answer = node.post("/baskets", json={"lines": [line()], **fields})
+    assert answer.status_code == 201, answer.text
+    return answer.json()
+
+
+def found(node, search, collection="baskets"):
+    page = node.get(f"/{collection}/search/{search}").json()
+    numbers = [int(row["_links"]["self"]["href"].rsplit("/", 1)[1]) for row in page["_embedded"][collection]]
+    assert page["page"]["totalElements"] == len(numbers)
+    return numbers
+
+
+def command(*words):
+    done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_what_was_sent_is_answered_as_the_schemas_say_also_after_a_crash(start):
+    node = start()
+    create(node, **FULL)
+    node.kill9()
+    row = node.start().get("/baskets/1").json()
+    assert {name: row[name] for name in FULL} == FULL
+    assert row["total"] == {"amount": 2500, "currency": "EUR"}
+    assert node.patch("/baskets/1", json={**row, "seats": [1]}).status_code == 200  # all else is as it was read
+    assert node.patch("/baskets/1", json={"lines": [line()]}).json()["field"] == "lines"
+
+    schemas = node.get("/openapi.json").json()["components"]["schemas"]
+    jsonschema.validate(row, schemas["basket"])
+    jsonschema.validate(FULL, schemas["open_basket"])
+    create(node, **schemas["open_basket"]["examples"][0])
+    for wrong, field in (({"lines": [line(), line(qty=-1)]}, "lines[1].qty"), ({"lines": [line(currency="ABC")]}, "lines[0].price.currency"),
+                         ({"lines": [line()] * 4}, "lines"), ({"lines": [{**line(), "position": 1}]}, "lines[0].position")):
+        assert not jsonschema.Draft202012Validator(schemas["open_basket"]).is_valid(wrong)
+        answer = node.post("/baskets", json=wrong)
+        assert (answer.status_code, answer.json()["field"]) == (422, field)
+
+
+def test_a_finder_follows_a_list_and_finds_a_row_once(start):
+    node = start()
+    create(node, **FULL)
+    create(node, seats=[8], contacts=[{"phone": "+82 10-1234-5678"}])
+    assert [found(node, f"findBySeat?seats={seat}") for seat in (7, 8, 9)] == [[1], [1, 2], []]
+    assert found(node, "findByPhone?phone=010-1234-5678") == [1, 2]
+    assert [found(node, f"findByCityAndCurrency?city=Busan&currency={code}") for code in ("EUR", "KRW")] == [[1], []]
+    assert node.patch("/baskets/1", json={"seats": [9, 7]}).ok
+    assert [found(node, f"findBySeat?seats={seat}") for seat in (7, 8, 9)] == [[1], [2], [1]]
+    nothing_under_way(node)
+    node.stop()
+    command("verify", "--data", node.data)
+
+
+def test_a_row_with_two_spellings_of_a_number_is_found_once(start):
+    node = start({"shop.country": ""})
+    for _ in range(3):
+        create(node, contacts=[{"phone": PHONE}, {"phone": "010-1234-5678"}])
+    node.settings["shop.country"] = "KR"
+    assert found(node.restart(), f"findByPhone?phone={PHONE}") == [1, 2, 3]
+    assert node.get(f"/baskets/search/findByPhone?phone={PHONE}&size=1").json()["page"]["totalElements"] == 3
+
+
+def test_a_list_in_the_state_does_not_outgrow_its_bound(start):
+    node = start()
+    create(node, seats=[1, 2])
+    answers = [node.patch("/baskets/1", json={"status": "Extended", "seat": seat}) for seat in (3, 4)]
+    assert [answer.status_code for answer in answers] == [200, 409]
+    assert "'seats' would have more than 3 items" in answers[1].json()["detail"]
+    assert node.get("/baskets/1").json()["seats"] == [1, 2, 3]
+
+
+def test_a_key_is_not_reused_for_another_card_with_the_same_last_digits(start):
+    node = start()
+    bodies = [{"lines": [line()], "contacts": [{"phone": PHONE, "card": card}]} for card in ("40001111", "40001111", "50001111")]
+    assert [node.post("/baskets", json=body, headers={"Idempotency-Key": "k"}).status_code for body in bodies] == [201, 201, 422]
+
+
+def test_csv_sorting_and_sums(start):
+    node = start()
+    create(node, **FULL)
+    for currency in ("KRW", "EUR"):
+        create(node, lines=[line(currency=currency)])
+    assert node.post("/baskets", json={"lines": [line(), line(currency="KRW")]}).status_code == 422
+    rows = list(csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv"}).text)))
+    assert json.loads(rows[0]["lines"]) == FULL["lines"]
+    assert [(row["delivery.city"], row["total.amount"], row["total.currency"]) for row in rows[:2]] == [("Busan", "2500", "EUR"), ("", "1250", "KRW")]
+    for field in ("lines", "total"):
+        answer = node.get(f"/baskets?sort={field}")
+        assert answer.status_code == 400 and "has no order" in answer.json()["detail"]
+    wait_until(lambda: len(found(node, "findByTill?till=1", "takings")) == 3, what="the view")
+    assert [(row["count"], row["total"]) for row in node.get("/takings/search/sumByTill?till=1").json()] == [
+        (2, {"amount": 3750, "currency": "EUR"}), (1, {"amount": 1250, "currency": "KRW"})]
+
+
+def test_a_person_in_a_list_is_forgotten(start):
+    node = start()
+    create(node, **FULL)
+    create(node, delivery={"city": "Seoul"})
+    nothing_under_way(node)
+    node.stop()
+    there = start(started=False)
+    command("restore", node.data, "--data", there.data, "--forget", f"phone={PHONE}")
+    command("verify", "--data", there.data)
+    hers, other = there.start().get("/baskets/1").json(), there.get("/baskets/2").json()
+    assert hers["contacts"][0]["phone"].startswith("forgotten-") and hers["contacts"][0]["card"] is None
+    assert (hers["delivery"]["city"], hers["lines"], other["delivery"]["city"]) == ("(forgotten)", FULL["lines"], "Seoul")
+    there.stop()
+    stored = b"".join(file.read_bytes() for file in there.data.rglob("*") if file.is_file())
+    assert [text for text in (PHONE, "Busan", "Seoul") if text.encode() in stored] == ["Seoul"]
+
+
+@pytest.mark.skipif(PROGRAMS is None, reason="Debian's package postgresql is not installed.")
+def test_postgresql_has_jsonb_that_the_node_reads_back(start):
+    database = Database()
+    try:
+        def copied(count):
+            def rows():
+                told = node.get("/actuator/health").json()["components"]["viewCopy"]
+                there = told["connected"] and told["behind"] == 0 and database.ask("SELECT * FROM baskets.packing_lists ORDER BY id")
+                return there if there and len(there) == count else None
+            return wait_until(rows, 30, "the copy")
+
+        node = start({"postgresql.url": database.url})
+        create(node, **FULL)
+        first = copied(1)[0]
+        assert first["lines"] == [{**item, "position": at + 1} for at, item in enumerate(FULL["lines"])]
+        node.restart()  # it remembers no row now
+        assert node.patch("/baskets/1", json={"seats": [3]}).ok
+        for name in (FULL["lines"][1]["name"], "cake", "cake"):
+            create(node, lines=[line(name)])
+        rows = copied(4)
+        assert rows[0] == {**first, "seats": [3]}
+        assert [row["before"] for row in rows] == [0, 1, 0, 3]
+        wait_until(lambda: node.get("/packingLists/4").ok, what="the view")
+        assert [node.get(f"/packingLists/{number}").json()["before"] for number in (1, 2, 3, 4)] == [0, 1, 0, 3]
+    finally:
+        database.end()
+
+
+def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_accessibility):
+    node = start()
+    if not node.get("/ui/").ok:
+        pytest.skip("The program was built without pages.")
+    page = visit(node, "console/data/baskets")
+    page.get_by_role("link", name="New ").click()
+    page.get_by_role("button", name="Add to lines").click()
+    for at, (name, amount, currency) in enumerate((("tea", "12.50", "EUR"), ("milk", "0.05", "ABC"))):
+        for part, typed in (("name", name), ("price.amount", amount), ("price.currency", currency)):
+            page.get_by_label(f"lines[{at}].{part}", exact=True).fill(typed)
+    page.get_by_role("button", name="New ").click()
+    expect(page.locator(".refused")).to_contain_text("lines[1].price.currency")
+    check_accessibility(page)
+    page.get_by_label("lines[1].price.currency").fill("EUR")
+    page.get_by_role("button", name="New ").click()
+    expect(page.locator(".row-facts")).to_contain_text("12.55 EUR")
+    assert node.get("/baskets/1").json()["lines"] == [line(), line("milk", 5)]
+
+    page.locator("summary", has_text="Change").click()
+    page.get_by_role("button", name="Add to seats").click()
+    page.get_by_label("seats[0]", exact=True).fill("7")
+    page.get_by_role("button", name="Change").click()
+    wait_until(lambda: node.get("/baskets/1").json()["seats"] == [7], what="the change")
+    assert node.patch("/baskets/1", json={"seats": [8, 9]}).ok
+    expect(page.get_by_label("seats[1]", exact=True)).to_have_value("9")
+    page.get_by_role("link", name="baskets", exact=True).last.click()
+    expect(page.get_by_role("row").nth(1)).to_contain_text("8, 9")
