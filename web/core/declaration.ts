@@ -228,7 +228,9 @@ function collectionAt(document: Document, path: string): Collection | undefined 
   const below = `${path}/{id}/`;
   const actions = Object.entries(paths)
     .filter(([other]) => other.startsWith(below))
-    .flatMap(([other, { post }]) => commandsOf("POST", post).map(one => ({ ...one, action: other.slice(below.length) })));
+    .flatMap(([other, { post }]) =>
+      commandsOf("POST", post).map(one => ({ ...one, action: other.slice(below.length) })),
+    );
   return {
     name,
     singular,

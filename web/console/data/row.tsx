@@ -120,7 +120,8 @@ function CommandOf({ command, path, row, onDone }: CommandProps) {
 
 function ActionOf({ command, path, onDone }: CommandProps) {
   const { action = "", fields } = command;
-  const send = (values: Values) => request("POST", `${path}/${action}`, { body: bodyOfNew(command, values) }).then(onDone);
+  const send = (values: Values) =>
+    request("POST", `${path}/${action}`, { body: bodyOfNew(command, values) }).then(onDone);
   if (fields.length === 0)
     return (
       <Act onAct={() => send({})} done={say("changed")}>
