@@ -145,7 +145,7 @@ void node::start() {
   if (const auto old = storage::note_spellings(*given_.store, *given_.system); old > 0)
     telemetry::log(telemetry::level::info, with_program_name("phone numbers in other spellings were found; 'crema restore' rewrites them"),
                    {{"spellings", std::to_string(old)}});
-  journal_ = std::make_unique<journal>(*given_.store, given_.system->contexts.size(), settings_, *given_.time, *given_.metrics);
+  journal_ = std::make_unique<journal>(*given_.store, *given_.system, settings_, *given_.time, *given_.metrics);
   const auto give_up = [this](const std::string& why) {
     if (given_.on_failure) given_.on_failure(why);
   };
@@ -248,8 +248,9 @@ std::optional<command_answer> node::answered_before(const idempotency_key& key) 
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
   if (shared_->ages.has_expired(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
-  if (entry.fingerprint != key.fingerprint) return command_answer{key_used_otherwise(), {}, false};
-  return command_answer{std::nullopt, storage::decode_row(*system().contexts[entry.context].state, entry.id, entry.row_bytes), true};
+  const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_answer{key_used_otherwise(), {}, false};
+  return command_answer{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
   return command_answer{
@@ -285,13 +286,14 @@ void node::skip_to(std::uint64_t next_offset) {
 }
 
 void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
-  if (messages.context >= system().contexts.size()) return;
+  if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: they wait in their shard
   send_to(shared_->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
 }
 
 void node::take_receipt(const batch_receipt& r) {
-  const auto lane = storage::lane_to_shard(r.context, r.to);
-  if (r.context >= system().contexts.size() || r.to >= settings_.place.shards) return;
+  const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
+  if (context == system().contexts.end() || r.to >= settings_.place.shards) return;
+  const auto lane = storage::lane_to_shard(context->index, r.to);
   send_to(shared_->directory.relay(lane).get(), r);
 }
 

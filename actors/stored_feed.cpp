@@ -33,7 +33,7 @@ bool stored_feed::scan(std::uint64_t from, const std::function<bool(const record
   const auto now = store_.read();
   if (from >= storage::next_sequence(*now)) return true;
   for (storage::journal_reader log(*now, from); const auto raw = log.next();)
-    if (raw->sequence >= from && !visit(storage::decode_head(raw->sequence, raw->body))) return false;
+    if (raw->sequence >= from && !visit(storage::decode_head(raw->sequence, raw->body, types_))) return false;
   return true;
 }
 

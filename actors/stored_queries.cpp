@@ -11,24 +11,23 @@ namespace crema::actors {
 
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
   return query([&](const auto& now) {
-    if (auto why = derived_.refusal(now, from)) throw query_refused(std::move(*why));
-    return storage::read_row(now, *resource_of(system_, from).row, from, id);
+    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) throw query_refused(std::move(*why));
+    return storage::read_row(now, *resource_of(system_, from).row, resource_of(system_, from).id, id);
   });
 }
 
 result<page> stored_queries::list(collection_ref from, const page_request& request) const {
   return query([&](const auto& now) -> result<page> {
-    if (auto why = derived_.refusal(now, from)) return std::move(*why);
-    return storage::list_rows(now, resource_of(system_, from), from, request, sort_rows_max_);
+    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) return std::move(*why);
+    return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_);
   });
 }
 
 result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
   return query([&](const auto& now) -> result<page> {
-    if (auto why = derived_.refusal(now, from, &finder)) return std::move(*why);
-    return storage::find_in_any_spelling(now, system_.formats, resource_of(system_, from), from, finder, arguments, request,
-                                         sort_rows_max_);
+    if (auto why = derived_.refusal(now, resource_of(system_, from).id, &finder)) return std::move(*why);
+    return storage::find_in_any_spelling(now, system_.formats, resource_of(system_, from), finder, arguments, request, sort_rows_max_);
   });
 }
 

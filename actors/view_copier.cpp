@@ -153,7 +153,7 @@ bool view_copier::copy_some() {
   std::string checkpoint;
   wire::put_fixed64(checkpoint, last_.sequence);
   wire::put_fixed64(checkpoint, last_.checksum);
-  checkpoint += records_.checkpoint();
+  checkpoint += records_.checkpoint(types_);
   to_.commit({checkpoint, records_.position(), some.empty() ? timestamp{} : some.back()->at, !more});
   position_ = std::max<std::uint64_t>(records_.position(), 1);
   caught_up_ = !more;

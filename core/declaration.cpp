@@ -168,6 +168,16 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
   }
 }
 
+std::string path_of(const finder_declaration& finder, const record_type& row, std::size_t i, std::string (*name_of)(const field_spec&)) {
+  const auto* f = &row.fields[finder.fields[i]];
+  auto names = name_of(*f);
+  for (const auto at : inner_path(finder, i)) {
+    f = &item_of(*f).parts[at];
+    names.append(".").append(name_of(*f));
+  }
+  return names;
+}
+
 // For views and finders, which can be built again: where two names have one id, the later name takes the next free one.
 void give_free_ids(const std::map<std::string_view, stored_id*>& by_name) {
   std::set<stored_id> taken;
@@ -244,13 +254,11 @@ const field_spec& finder_declaration::parameter(const record_type& row, std::siz
 }
 
 std::string finder_declaration::path(const record_type& row, std::size_t i) const {
-  const auto* f = &row.fields[fields[i]];
-  std::string names(f->name);
-  for (const auto at : inner_path(*this, i)) {
-    f = &item_of(*f).parts[at];
-    names.append(".").append(f->name);
-  }
-  return names;
+  return path_of(*this, row, i, [](const field_spec& f) { return std::string(f.name); });
+}
+
+std::string finder_declaration::stored_path(const record_type& row, std::size_t i) const {
+  return path_of(*this, row, i, [](const field_spec& f) { return f.stored_key(); });
 }
 
 bool finder_declaration::looks_inside(const record_type& row) const noexcept {

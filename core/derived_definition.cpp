@@ -1,48 +1,40 @@
 #include "core/derived_definition.hpp"
 
 #include <set>
-#include <string_view>
+#include <span>
 
-#include "base/text/text.hpp"
 #include "core/codec.hpp"
+#include "core/schema.hpp"
 
 namespace crema {
 
-namespace {
-
-// Literals are listed, as rows and index keys hold their numbers.
-std::string shape_of(const field_spec& f) {
-  auto text = std::string(f.name) + ' ' + std::to_string(static_cast<int>(f.kind)) + (f.nullable ? "?" : "");
-  for (const auto literal : f.literals) text.append(" ").append(literal);
-  for (const auto& part : f.parts) text += " (" + shape_of(part) + ")";
-  return text;
-}
-
-std::string default_of(const field_spec& f, const void* defaults) {
-  const auto s = f.get(defaults);
-  const auto* const parts = std::get_if<nested>(&s);
-  if (parts == nullptr) return to_hex(ordered_key(s));
-  std::string text;
-  for (std::size_t i = 0; i < parts->size(); ++i) text += "(" + default_of(parts->field_at(i), parts->holder_at(i)) + ")";
-  return text;
-}
-
-}  // namespace
-
 std::string definition_of(const view_declaration& view) {
   const auto& row = *view.resource.row;
+  std::set<std::string> lines{"row version " + std::to_string(row.version)};
+  for (const auto& f : row.fields) lines.insert(schema_of(f));
+  for (const auto key : row.removed_keys) lines.insert("without " + std::string(key));
+  for (const auto& p : view.projections) lines.insert("takes " + std::string(p.event->stored_name));
   auto text = view.name + " version " + std::to_string(view.version);
-  for (const auto& f : row.fields) text += '\n' + shape_of(f) + " = " + default_of(f, row.defaults.get());
-  std::set<std::string_view> events;
-  for (const auto& p : view.projections) events.insert(p.event->name);
-  for (const auto event : events) text.append("\ntakes ").append(event);
+  for (const auto& line : lines) text += '\n' + line;
   return text;
 }
 
+// The version of the row's type is part of it, as an upcaster may change any field of a stored row.
+// A literal is indexed by its id, so new literals and their order matter only to an upper bound.
 std::string definition_of(const record_type& row, const finder_declaration& finder) {
   auto text = std::to_string(row.version) + (finder.up_to ? " up to" : "");
-  for (std::size_t i = 0; i < finder.fields.size(); ++i) text += '\n' + finder.path(row, i) + ": " + shape_of(finder.parameter(row, i));
-  for (const auto literal : finder.among) text += '\n' + std::to_string(literal);
+  for (std::size_t i = 0; i < finder.fields.size(); ++i) {
+    const auto& f = finder.parameter(row, i);
+    text += '\n' + finder.stored_path(row, i);
+    const auto replaced = std::span(f.stored_literals).subspan(f.literals.size());
+    std::set<std::string> literals;
+    for (const auto& l : replaced) literals.insert(" without " + std::string(l.name));
+    if (i == 0)
+      for (const auto position : finder.among) literals.insert(" among " + std::to_string(to_number(stored_id_of(f, position))));
+    for (const auto& l : literals) text += l;
+    if (finder.up_to && i + 1 == finder.fields.size())
+      for (const auto& l : f.stored_literals) text.append(" ").append(l.name);
+  }
   return text;
 }
 

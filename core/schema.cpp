@@ -191,6 +191,9 @@ class schema_comparison {
     if (c->state == nullptr) return refuse(what + " has aggregates, and is declared without a state." + as_new);
     if (stored.at("keyed") != static_cast<bool>(c->key_of)) refuse(what + " cannot gain or lose keyed_by." + as_new);
     if (stored.at("archives") == true && !c->archived) refuse(what + " may have archived aggregates. Keep the function archived().");
+    if (stored.at("stateName") != c->state->stored_name)
+      refuse("The state of context " + said(name) +
+             " was renamed. Add to its struct: static constexpr std::string_view stored_as = " + stored.at("stateName").dump() + ";");
     compare_record(*c->state, stored.at("state"));
   }
 
@@ -370,7 +373,11 @@ std::string schema_of(const system_declaration& system) {
   for (const auto& [name, t] : named_types(system)) types[std::string(name)] = t->is_removed ? schema_json() : describe_record(*t);
   for (const auto& c : system.contexts) {
     auto& j = schema["contexts"][c.stored_name] = c.is_removed ? schema_json() : schema_json::object();
-    if (c.state != nullptr) j = {{"state", describe_record(*c.state)}, {"keyed", c.key_of != nullptr}, {"archives", c.archived != nullptr}};
+    if (c.state != nullptr)
+      j = {{"state", describe_record(*c.state)},
+           {"stateName", c.state->stored_name},
+           {"keyed", c.key_of != nullptr},
+           {"archives", c.archived != nullptr}};
     for (const auto& h : c.events) types[std::string(h.type->stored_name)]["recordedBy"] = c.stored_name;
   }
   return schema.dump();

@@ -48,7 +48,7 @@ event_feed::event_feed(feed_settings settings, std::vector<system_source> system
   for (const auto& s : systems_) {
     auto& of_system = indexes_.emplace_back();
     const auto shards = static_cast<std::uint32_t>(s.shards.size());
-    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.door->system().contexts.size(), i, shards);
+    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.door->system().catalog().contexts, i, shards);
   }
 }
 

@@ -33,7 +33,7 @@ topic_list::topic_list(const std::vector<of_system>& systems, const std::vector<
     const auto& s = *systems[i].declared;
     all_.push_back({s.name, s.name, i, &s, std::nullopt, systems[i].shards});
     for (const auto& c : s.contexts)
-      if (const auto name = s.name + "." + c.name; c.state != nullptr) all_.push_back({name, name, i, &s, c.index, systems[i].shards});
+      if (c.state != nullptr) all_.push_back({s.name + "." + c.name, s.name + "." + c.stored_name, i, &s, c.index, systems[i].shards});
   }
   for (const auto& alias : aliases) add_alias(alias);
 }
@@ -46,10 +46,10 @@ void topic_list::add_alias(const std::string& alias) {
     throw wrong("write NAME=TOPIC, with a name of up to 249 letters, digits, '.', '_' and '-'");
   if (find(name) != nullptr) throw wrong("there is a topic of this name already; choose another one");
   const auto* const meant = find(alias.substr(equals + 1, slash - equals - 1));
-  if (meant == nullptr || meant->key != meant->name) {
+  if (meant == nullptr || meant->is_alias()) {
     std::string names;
     for (const auto& t : all_)
-      if (t.key == t.name) names.append(names.empty() ? "" : ", ").append(t.name);
+      if (!t.is_alias()) names.append(names.empty() ? "" : ", ").append(t.name);
     throw wrong("there is no such topic; choose one of " + names);
   }
   auto made = *meant;
@@ -57,7 +57,7 @@ void topic_list::add_alias(const std::string& alias) {
     for (made.parts = buckets; made.parts > 0 && std::to_string(made.parts) != alias.substr(slash + 1);) made.parts /= 2;
     if (made.parts == 0) throw wrong("the number of partitions must be 1, 2, 4, 8 or 16");
   }
-  made.key = name + "=" + made.name + "/" + std::to_string(made.parts);
+  made.key = name + "=" + made.key + "/" + std::to_string(made.parts);
   made.name = name;
   all_.push_back(std::move(made));
 }
@@ -67,12 +67,14 @@ const topic* topic_list::find(std::string_view name) const noexcept {
   return at == all_.end() ? nullptr : &*at;
 }
 
-shard_index::shard_index(feed_source& source, std::size_t contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride)
+shard_index::shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards,
+                         std::uint32_t stride)
     : source_(source),
+      contexts_(std::move(contexts)),
       shard_(shard),
       shards_(shards),
       stride_(stride),
-      head_{1, 0, std::vector<std::uint64_t>(contexts * buckets)},
+      head_{1, 0, std::vector<std::uint64_t>(contexts_.size() * buckets)},
       checkpoints_{head_} {}
 
 std::uint64_t shard_index::checkpoint::offset_of(const selection& s) const noexcept {
@@ -96,7 +98,10 @@ void shard_index::load() {
     if (in.varint() != next.sequence) break;  // one was lost with its leader's term: count on from here
     next.sequence = in.varint();
     next.newest_ms = wire::unzigzag(in.varint());
-    for (std::size_t i = 0; !in.done(); ++i) next.counts.at(i) += in.varint();
+    while (!in.done()) {
+      const auto context = static_cast<std::size_t>(std::ranges::find(contexts_, static_cast<stored_id>(in.varint())) - contexts_.begin());
+      for (std::size_t b = 0; b < buckets; ++b) next.counts.at(context * buckets + b) += in.varint();
+    }
     found.push_back(std::move(next));
   }
   checkpoints_ = std::move(found);
@@ -115,7 +120,10 @@ void shard_index::store() {
     const auto &before = checkpoints_[i - 1], &at = checkpoints_[i];
     std::string bytes;
     for (const auto n : {before.sequence, at.sequence, wire::zigzag(at.newest_ms)}) wire::put_varint(bytes, n);
-    for (std::size_t c = 0; c < at.counts.size(); ++c) wire::put_varint(bytes, at.counts[c] - before.counts[c]);
+    for (std::size_t c = 0; c < at.counts.size(); ++c) {
+      if (c % buckets == 0) wire::put_varint(bytes, to_number(contexts_[c / buckets]));
+      wire::put_varint(bytes, at.counts[c] - before.counts[c]);
+    }
     const auto digits = std::to_string(at.sequence);
     notes.emplace_back(std::string(checkpoints_prefix).append(sequence_digits - digits.size(), '0').append(digits), std::move(bytes));
   }

@@ -30,13 +30,14 @@ struct selection {
 
 struct topic {
   std::string name;
-  std::string key;  ///< under which offsets are stored. An alias that gets another meaning gets another key
+  std::string key;  ///< under which offsets are stored. A renamed context keeps it, and an alias with another meaning does not
   std::size_t system = 0;
   const system_declaration* declared = nullptr;
   std::optional<std::uint16_t> context;
   std::uint32_t shards = 1;
   std::uint32_t parts = default_parts;  ///< partitions in each shard
 
+  bool is_alias() const noexcept { return key.find('=') != std::string::npos; }
   std::uint32_t partitions() const noexcept { return shards * parts; }
   bool has(std::int64_t partition) const noexcept { return partition >= 0 && partition < partitions(); }
   std::uint32_t shard_of(std::uint32_t partition) const noexcept { return partition / parts; }
@@ -85,7 +86,7 @@ struct partition_read {
 class shard_index {
  public:
   /// `stride`: records between two stored checkpoints.
-  shard_index(feed_source& source, std::size_t contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride = 8192);
+  shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride = 8192);
 
   /// Counts new records, a few strides at the most, and stores checkpoints where this node leads. True: all are counted.
   bool count();
@@ -124,6 +125,7 @@ class shard_index {
   bool deliver(const record_head& r, std::uint64_t offset, partition_read& to) const;
 
   feed_source& source_;
+  const std::vector<stored_id> contexts_;  // by index
   const std::uint32_t shard_, shards_, stride_;
   checkpoint head_;
   std::vector<checkpoint> checkpoints_;  // one for each stride; the first is the beginning

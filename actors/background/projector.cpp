@@ -101,9 +101,8 @@ class projector : public base_actor {
     const auto builds = storage::unfinished_builds(*shared_.store.read());
     const auto is_unfinished = [&](const view_declaration* v) {
       const bool needs_finders = std::ranges::count(waiting_for_finders_, v) > 0;
-      return std::ranges::any_of(builds, [&](const auto& b) {
-        return b.of.collection == collection_ref{true, v->index} && (!b.of.finder || needs_finders);
-      });
+      return std::ranges::any_of(builds,
+                                 [&](const auto& b) { return b.of.collection == v->resource.id && (!b.of.finder || needs_finders); });
     };
     const auto built = std::stable_partition(awaited_.begin(), awaited_.end(), is_unfinished);
     if (built != awaited_.end()) {

@@ -93,7 +93,7 @@ void entity::load() {
   state_.fields = value::defaults_of(*declaration().state);
   if (!shared_.contexts[declaration().index].recorded.may_have(who_.id)) return;  // new: there is nothing to read
   const auto now = shared_.store.read();
-  const auto read = [&](collection_ref from) {
+  const auto read = [&](collection_id from) {
     const auto bytes = now->get(storage::table::state, storage::row_key(from, who_.id));
     if (!bytes) return false;
     auto row = storage::decode_row(*declaration().state, who_.id, *bytes);
@@ -104,8 +104,8 @@ void entity::load() {
     state_.has_returned = true;
     return true;
   };
-  if (read({false, declaration().index})) return;
-  if (declaration().archived && read(storage::archive_of(declaration().index))) state_.archived = true;
+  if (read(declaration().resource->id)) return;
+  if (declaration().archived && read(storage::archive_of(declaration().id))) state_.archived = true;
 }
 
 void entity::begin(delivery_ptr d) {

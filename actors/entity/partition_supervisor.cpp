@@ -86,7 +86,7 @@ class active_entities {
     if (to.key.empty()) return to.id;
     for (const auto* const ids : {&stored_ids_, &ids_by_key_})
       if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
-    const auto key = storage::unique_key(context_.index, to.key);
+    const auto key = storage::unique_key(context_.id, to.key);
     std::optional<std::uint64_t> stored;
     if (shared_.store.may_have(storage::table::index, key))
       stored = storage::read_number(*shared_.store.read(), storage::table::index, key);

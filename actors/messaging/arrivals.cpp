@@ -24,7 +24,7 @@ class arrivals : public base_actor {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
     return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
                   [this](const arriving& a) {
-                    if (!is_ready_ || !shared_.dispatcher.has_room(a.what.context)) return;
+                    if (!is_ready_ || !shared_.dispatcher.has_room(index_of(a.what))) return;
                     try {
                       take(a);
                     } catch (const decode_error& e) {
@@ -37,7 +37,9 @@ class arrivals : public base_actor {
   const char* name() const override { return "crema.arrivals"; }
 
  private:
-  storage::message_id& last_from(shard_id from, std::uint16_t context) {
+  std::uint16_t index_of(const message_batch& b) const { return index_of_context(shared_.types, to_number(b.context)); }
+
+  storage::message_id& last_from(shard_id from, stored_id context) {
     const auto [at, fresh] = last_.try_emplace({from, context});
     if (fresh) at->second = storage::read_arrivals(*shared_.store.read(), from, context);
     return at->second;
@@ -56,7 +58,7 @@ class arrivals : public base_actor {
       shared_.journal.append(std::move(request));
       return;
     }
-    request.record = shared_.records.new_record({b.context, 0, {}});
+    request.record = shared_.records.new_record({index_of(b), 0, {}});
     request.record->arrived_from = b.from;
     for (wire::reader in(b.messages); !in.done();) {
       auto m = storage::decode_message(in, shared_.types);
@@ -74,8 +76,8 @@ class arrivals : public base_actor {
   }
 
   const arrivals_dependencies shared_;
-  bool is_ready_ = false;                                                   // what a predecessor took in is on disk
-  std::map<std::pair<shard_id, std::uint16_t>, storage::message_id> last_;  // that was appended here
+  bool is_ready_ = false;                                               // what a predecessor took in is on disk
+  std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // that was appended here
 };
 
 }  // namespace

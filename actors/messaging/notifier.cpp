@@ -399,7 +399,7 @@ class notifier : public base_actor {
 
   stored_message_ptr read_again(const storage::outbox_ref& ref) {
     const auto now = shared_.store.read();
-    const auto bytes = now->get(storage::table::outbox, storage::outbox_key(ref));
+    const auto bytes = now->get(storage::table::outbox, storage::outbox_key(ref, shared_.types));
     if (!bytes) return nullptr;
     auto m = decode_waiting(*bytes, shared_.types);
     m.ref = ref;

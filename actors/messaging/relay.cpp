@@ -72,15 +72,15 @@ class relay : public base_actor {
   }
 
   std::optional<sent> read_next() const {
-    sent next{{shared_.settings.place.shard, to_, guard_.where.context, {}, {}}, {}};
+    sent next{{shared_.settings.place.shard, to_, shared_.types.contexts[guard_.where.context], {}, {}}, {}};
     auto& messages = next.what.messages;
-    const auto prefix = storage::lane_prefix(guard_.where);
+    const auto prefix = storage::lane_prefix(guard_.where, shared_.types);
     const auto now = shared_.store.read();
     const auto at = now->open(storage::table::outbox);
-    for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}));
+    for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}, shared_.types));
          there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
          there = at->next()) {
-      next.refs.push_back(storage::parse_outbox_key(at->key()));
+      next.refs.push_back(storage::parse_outbox_key(at->key(), shared_.types));
       messages.append(at->value().substr(1));  // behind the mark that it is no hold
     }
     if (next.refs.empty()) return std::nullopt;

@@ -15,6 +15,7 @@ namespace crema::actors {
 
 struct relay_dependencies {
   const runtime_settings& settings;
+  const type_catalog& types;
   storage::store& store;
   actors::journal& journal;
   record_clock& records;

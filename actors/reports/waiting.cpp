@@ -47,19 +47,20 @@ void choose(std::vector<waiting>& all) {
 }
 
 // The oldest messages of each lane: no more of one than are listed of all.
-std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, std::optional<std::uint16_t> context) {
+std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, const type_catalog& types,
+                                                 std::optional<std::uint16_t> context) {
   std::vector<storage::outbox_ref> found;
   storage::lane where;
   std::size_t of_this_lane = 0;
   const auto at = now.open(storage::table::outbox);
-  bool there = at->seek(storage::lane_prefix({context.value_or(0), 0}));
+  bool there = at->seek(context ? storage::lane_prefix({*context, 0}, types) : std::string());
   while (there) {
-    const auto ref = storage::parse_outbox_key(at->key());
+    const auto ref = storage::parse_outbox_key(at->key(), types);
     if (context && ref.where.context != *context) break;
     if (ref.where != where) of_this_lane = 0;
     where = ref.where;
     if (of_this_lane == listed_max) {
-      there = at->seek(storage::after_prefix(storage::lane_prefix(where)));
+      there = at->seek(storage::after_prefix(storage::lane_prefix(where, types)));
       continue;
     }
     if (!is_hold(ref)) {
@@ -112,9 +113,10 @@ class lister {
 
   std::vector<waiting> messages(std::optional<std::uint16_t> context) const {
     std::vector<waiting> all;
-    for (const auto& ref : oldest_messages(now_, context)) all.push_back(look_at(ref));
+    for (const auto& ref : oldest_messages(now_, shared_.types, context)) all.push_back(look_at(ref));
     choose(all);
-    for (auto& w : all) w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref)).value(), shared_.types);
+    for (auto& w : all)
+      w.message = decode(now_.get(storage::table::outbox, storage::outbox_key(w.ref, shared_.types)).value(), shared_.types);
     mark_those_behind_another(all);
     std::sort(all.begin(), all.end(), goes_first);
     add_timers(all, context);

@@ -17,11 +17,11 @@ constexpr std::size_t undivided = 200;
 
 }  // namespace
 
-journal::journal(storage::store& store, std::size_t contexts, const runtime_settings& settings, const clock& time,
+journal::journal(storage::store& store, const system_declaration& system, const runtime_settings& settings, const clock& time,
                  telemetry::metrics& metrics)
     : settings_(settings),
       time_(time),
-      log_(store, contexts),
+      log_(store, system),
       next_sequence_(log_.next_sequence()),
       durable_(log_.next_sequence()),
       batch_records_(metrics.make_histogram("crema_journal_batch_records", "Steps written by one commit",
@@ -34,7 +34,7 @@ journal::~journal() { stop(); }
 std::shared_ptr<const storage::journal_record> journal::append(append_request request) {
   const bool has_record = request.record != nullptr;
   auto record = has_record ? std::move(request.record) : std::make_shared<storage::journal_record>();
-  if (has_record) request.derived.body = storage::encode_body(*record);
+  if (has_record) request.derived.body = storage::encode_body(*record, log_.types());
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);

@@ -58,7 +58,8 @@ using committed_batch_ptr = std::shared_ptr<const committed_batch>;
 
 class journal {
  public:
-  journal(storage::store& store, std::size_t contexts, const runtime_settings& settings, const clock& time, telemetry::metrics& metrics);
+  journal(storage::store& store, const system_declaration& system, const runtime_settings& settings, const clock& time,
+          telemetry::metrics& metrics);
   ~journal();
 
   /// The appended record with its sequence; null where it was refused (older epoch, or the journal has failed or stopped) and

@@ -11,7 +11,7 @@ namespace crema::actors {
 /// For the aggregates of one context, in the order in which they were recorded. What is in one is durable.
 struct message_batch {
   shard_id from = 0, to = 0;
-  std::uint16_t context = 0;
+  stored_id context{};
   storage::message_id last;  ///< the name of the last one
   std::string messages;      ///< encode_message() of each
 };
@@ -19,7 +19,7 @@ struct message_batch {
 /// That shard has recorded them, and all before them. A message is in effect once, however often its batch is sent.
 struct batch_receipt {
   shard_id from = 0, to = 0;  ///< as of the batch
-  std::uint16_t context = 0;
+  stored_id context{};
   storage::message_id last;
   std::uint64_t next_sequence = 0;  ///< there: they are before it. The sender notes them as sent behind it, so no cut lacks them
 };

@@ -71,7 +71,7 @@ void message_dispatcher::count_stored() {
   const auto now = shared_.store.read();
   const auto outbox = now->open(storage::table::outbox);
   for (bool there = outbox->seek({}); there; there = outbox->next()) {
-    const auto ref = storage::parse_outbox_key(outbox->key());
+    const auto ref = storage::parse_outbox_key(outbox->key(), shared_.types);
     ++waiting_in(ref.where);
     if (wire::reader in(outbox->value()); in.byte() != 0) {
       const auto step = storage::decode_hold(in.rest(), shared_.types);

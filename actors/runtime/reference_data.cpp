@@ -10,7 +10,7 @@ namespace crema::actors {
 namespace {
 
 bool has_rows(const storage::snapshot& now, const context_declaration& c) {
-  return storage::read_number(now, storage::table::meta, storage::row_count_key({false, c.index})).value_or(0) > 0;
+  return storage::read_number(now, storage::table::meta, storage::row_count_key({false, c.id})).value_or(0) > 0;
 }
 
 const context_declaration& context_with(const system_declaration& system, const record_type& state) {
@@ -53,7 +53,7 @@ reference_data::tables reference_data::read(const system_declaration& system, co
   for (const auto& c : system.contexts) {
     if (c.is_reference_data) {
       auto& rows = all[c.state];
-      auto found = storage::list_rows(now, *c.resource, {false, c.index}, everything, 0);
+      auto found = storage::list_rows(now, *c.resource, everything, 0);
       for (auto& r : found->rows) rows.push_back({r.id, std::move(r.row)});
     } else if (c.resource && has_rows(now, c)) {
       all[c.state].push_back({0, value::defaults_of(*c.state)});

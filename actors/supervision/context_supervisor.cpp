@@ -119,7 +119,8 @@ class context_supervisor : public supervisor {
                               {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,
                                s.first_sequence, s.contexts, s.failed, s.directory},
                               context_, guard, sink_);
-      case role::relay: return spawn_relay(*this, {s.settings, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
+      case role::relay:
+        return spawn_relay(*this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
     }
     return {};
   }

@@ -73,7 +73,7 @@ class root_supervisor : public supervisor {
   void switch_context(context_switch m) {
     shared_.contexts[m.context].stopped = !m.running;
     append_request choice;
-    choice.derived.meta.emplace_back(storage::stopped_key(shared_.system.contexts[m.context].name), m.running ? "" : "1");
+    choice.derived.meta.emplace_back(storage::stopped_key(shared_.system.contexts[m.context]), m.running ? "" : "1");
     shared_.journal.append(std::move(choice));
     m.done = [&log = shared_.journal, done = std::move(m.done)] { log.append({.on_durable = {done}}); };
     if (const auto& context = children()[m.context].handle) return send_to(context, std::move(m));

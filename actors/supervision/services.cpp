@@ -50,8 +50,8 @@ services::services(const system_declaration& declared, const runtime_settings& s
         {{"ahead_ms", std::to_string(ahead)}});
   for (const auto& c : declared.contexts) {
     auto& status = contexts[c.index];
-    status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.index)).value_or(0);
-    status.stopped = now->get(storage::table::meta, storage::stopped_key(c.name)).has_value();
+    status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.id)).value_or(0);
+    status.stopped = now->get(storage::table::meta, storage::stopped_key(c)).has_value();
     status.recorded.add_all_up_to(status.last_id);
     status.active_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
     status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);

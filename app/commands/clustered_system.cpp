@@ -28,6 +28,7 @@
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::commands {
 
@@ -126,6 +127,8 @@ class clustered_shard final : public deployment {
     h.replica = replica_parts_of(parts_.directory, parts_.store);
     h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
     h.version = CREMA_VERSION;
+    h.declaration = storage::declaration_digest(*parts_.node.system);
+    h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
     h.on_failure = parts_.node.on_failure;
     if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
     return h;
@@ -243,8 +246,7 @@ class sharded_system final : public deployment {
     const auto name = p.cluster.name + " with " + std::to_string(shards) + " shards";  // a node with another number is refused
     const cluster::link_owner owner{name, system.name, p.cluster.node, p.directory / "arriving"};
     links_ = std::make_shared<cluster::shared_links>(p.cluster.links, owner, shards);
-    homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards,
-                                              system.contexts.size());
+    homes_ = std::make_unique<storage::homes>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
     std::vector<shard_door*> doors;
     for (shard_id shard = 0; shard < shards; ++shard) {
       shard_parts of_shard{p};

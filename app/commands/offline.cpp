@@ -20,6 +20,7 @@
 #include "storage/lmdb/page_check.hpp"
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/previous_format.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
@@ -56,7 +57,7 @@ system_declaration system_to_restore(const system_catalog& systems, const std::s
   if (!written_by)
     storage::refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
   auto system = systems.find(named.empty() ? std::string(*written_by) : named);
-  storage::check_format(from, system);
+  (void)storage::catalog_of_source(from, system);
   return system;
 }
 

@@ -34,7 +34,7 @@ storage::group_offsets offsets_within_ends(const system_declaration& system, con
 
 struct shard_ends {
   std::vector<std::uint64_t> next_sequences;
-  std::size_t contexts = 0;
+  std::vector<stored_id> contexts;
   std::optional<storage::group_offsets> offsets;
 };
 
@@ -52,7 +52,7 @@ shard_ends read_ends(const system_catalog& systems, const std::vector<std::files
   }
   if (name.empty()) return ends;
   const auto system = systems.find(name);
-  ends.contexts = system.contexts.size();
+  ends.contexts = system.catalog().contexts;
   ends.offsets.emplace(offsets_within_ends(system, stores));
   return ends;
 }

@@ -24,6 +24,7 @@
 #include "base/text/text.hpp"
 #include "core/derived_definition.hpp"
 #include "core/json.hpp"
+#include "core/nested.hpp"
 
 namespace crema::outbound {
 
@@ -576,7 +577,13 @@ class postgresql_copy final : public view_copy {
     server_.query("ALTER TABLE " + copies_ + " ADD COLUMN IF NOT EXISTS shard integer NOT NULL DEFAULT 0," +
                   " ADD COLUMN IF NOT EXISTS shards integer NOT NULL DEFAULT 1");
     auto made_by = definition("");
-    for (const auto& v : system_.views) made_by += definition_of(v) + '\n';
+    for (const auto& v : system_.views) {
+      made_by += definition_of(v) + '\n';
+      for_each_field(v.resource.row->fields, [&](const field_spec& f) {  // a copy has the present names, not the stored ones
+        made_by.append(f.name);
+        for (const auto text : f.literals) made_by.append(" ").append(text);
+      });
+    }
     const auto found = server_.query(
         "SELECT schema FROM " + copies_ + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {history, made_by});
     if (!found.empty()) {

@@ -29,10 +29,11 @@ void decode_order(benchmark::State& state) {
 BENCHMARK(decode_order);
 
 void encode_record(benchmark::State& state) {
+  const auto types = bench::the_cafeteria().catalog();
   const auto record = bench::record_of_order(1);
   std::size_t bytes = 0;
   while (state.KeepRunning()) {
-    const auto body = storage::encode_body(record);
+    const auto body = storage::encode_body(record, types);
     benchmark::DoNotOptimize(body.data());
     bytes = body.size();
   }
@@ -41,8 +42,8 @@ void encode_record(benchmark::State& state) {
 BENCHMARK(encode_record);
 
 void decode_record(benchmark::State& state) {
-  const type_catalog types{{{cafeteria::ordered::type_name, &type_of<cafeteria::ordered>()}}};
-  const auto body = storage::encode_body(bench::record_of_order(1));
+  const auto types = bench::the_cafeteria().catalog();
+  const auto body = storage::encode_body(bench::record_of_order(1), types);
   while (state.KeepRunning()) benchmark::DoNotOptimize(storage::decode_body(7, 1, body, types));
 }
 BENCHMARK(decode_record);

@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "bench/micro/orders.hpp"
 #include "storage/packed/packed_store.hpp"
 #include "storage/tables/layout.hpp"
 
@@ -12,12 +13,15 @@ namespace {
 using namespace crema;
 
 storage::entry_block thirty_customers() {
+  const auto& system = bench::the_cafeteria();
   storage::entry_block block;
   for (std::uint64_t customer = 0; customer < 30; ++customer) {
     const auto phone = "010-4321-" + std::to_string(1000 + customer * 37);
     const auto number = 1'000'000 + customer * 7'919'993 % 1'000'000;
     const auto put = [&](collection_ref c, std::size_t finder, const std::vector<scalar>& values, std::uint64_t row) {
-      block.put(storage::index_prefix(c, finder, values, false) + storage::number_key(row), "");
+      block.put(storage::index_prefix(c.view ? system.views[c.index].resource : *system.contexts[c.index].resource, finder, values) +
+                    storage::number_key(row),
+                "");
     };
     const std::string_view text = phone, month = "202611";
     put({false, 0}, 0, {text}, number);
@@ -25,7 +29,7 @@ storage::entry_block thirty_customers() {
     put({true, 0}, 0, {text}, number);
     put({true, 2}, 0, {text}, number + 9);
     put({true, 2}, 1, {text, month}, number + 9);
-    block.put(storage::unique_key(3, phone + "|202611"), storage::number_key(number - 100));
+    block.put(storage::unique_key(system.contexts[3].id, phone + "|202611"), storage::number_key(number - 100));
   }
   return block;
 }
@@ -49,6 +53,7 @@ BENCHMARK(encode_entries);
 
 void load_entries(benchmark::State& state) {
   const auto bytes = encoded(thirty_customers());
+  const auto& system = bench::the_cafeteria();
   storage::entry_block block;
   while (state.KeepRunning()) {
     block.load(bytes);

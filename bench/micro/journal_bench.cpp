@@ -16,8 +16,6 @@ namespace {
 using namespace crema;
 namespace fs = std::filesystem;
 
-constexpr std::size_t contexts = 5;
-
 class journal_on_disk {
  public:
   journal_on_disk() { log_->start(); }
@@ -46,7 +44,7 @@ class journal_on_disk {
     actors::append_request r;
     const auto id = ++last_id_;
     r.record = std::make_shared<storage::journal_record>(bench::record_of_order(id));
-    storage::put_row(r.derived, {false, bench::order_context}, id, 1, row_);
+    storage::put_row(r.derived, bench::the_cafeteria().contexts[bench::order_context].resource->id, id, 1, row_);
     r.on_durable.push_back(std::move(when_durable));
     return r;
   }
@@ -58,7 +56,7 @@ class journal_on_disk {
   telemetry::metrics metrics_;
   const value row_ = value::of(bench::an_order());
   std::uint64_t last_id_ = 0;
-  std::unique_ptr<actors::journal> log_ = std::make_unique<actors::journal>(*disk_, contexts, settings_, time_, metrics_);
+  std::unique_ptr<actors::journal> log_ = std::make_unique<actors::journal>(*disk_, bench::the_cafeteria(), settings_, time_, metrics_);
 };
 
 void append_and_commit(benchmark::State& state) {

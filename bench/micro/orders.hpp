@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/layout.hpp"
@@ -10,6 +11,11 @@
 namespace crema::bench {
 
 inline constexpr std::uint16_t order_context = 0;
+
+inline const system_declaration& the_cafeteria() {
+  static const auto system = cafeteria::cafeteria();
+  return system;
+}
 
 inline cafeteria::order an_order() { return {"01012345678", "coffee", 2, 1000, {1614227304716}, cafeteria::order_status::ordered, 0}; }
 

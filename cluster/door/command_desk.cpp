@@ -135,9 +135,14 @@ void command_desk::receive(const std::string& node, std::string_view message) {
   auto received = decode_forwarded(message, types_);
   if (auto* answer = std::get_if<forwarded_answer>(&received)) return take_answer(std::move(*answer));
   auto& command = std::get<forwarded_command>(received);
-  const auto& r = command.request;
-  if (r.context >= system_.contexts.size() || system_.contexts[r.context].handler_of(r.command.type()) == nullptr || !r.idempotency)
-    throw decode_error("a door sent a command that its context does not take");
+  if (command.unreadable.empty()) {
+    auto& r = command.request;
+    if (!r.idempotency) throw decode_error("a door sent a command without a key");
+    if (const auto* const context = system_.receiver_of(r.command.type()))
+      r.context = context->index;
+    else
+      command.unreadable = "nobody handles '" + std::string(r.command.type().name) + "'";
+  }
   serve(node, std::move(command));
 }
 
@@ -150,6 +155,11 @@ void command_desk::serve(const std::string& node, forwarded_command command) {
   lock.unlock();
   if (!here) return send_(node, encode(forwarded_answer{id.number, term, true}));
   if (seen.answer) return send_(node, std::move(*seen.answer));
+  if (!command.unreadable.empty()) {
+    const auto why = rejection::stopped("The leader runs another version, which cannot take this request: " + command.unreadable +
+                                        ". Nothing was done; send it again when all nodes are upgraded.");
+    return send_(node, encode(forwarded_answer{id.number, term, false, {why, {}, false}}));
+  }
   if (!seen.is_new) return;
   here->ask(std::move(command.request), [weak = weak_from_this(), node, id, term](command_answer a) {
     const auto self = weak.lock();

@@ -17,9 +17,15 @@ enum : std::uint8_t { is_elsewhere = 1, is_refused = 2, is_replayed = 4, has_row
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
+// Of the field or the finder whose id has this number.
+template <class Declared>
+std::optional<std::size_t> position_of(const std::vector<Declared>& all, std::uint64_t id) {
+  const auto at = std::ranges::find_if(all, [id](const Declared& one) { return to_number(one.id) == id; });
+  return at == all.end() ? std::nullopt : std::optional(static_cast<std::size_t>(at - all.begin()));
+}
+
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
-  r.context = static_cast<std::uint16_t>(in.varint());
   r.time_limit = std::chrono::milliseconds(in.varint());
   const auto trace = parse_traceparent(in.bytes());
   if (!trace) throw decode_error("a forwarded command has no trace context");
@@ -34,11 +40,9 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   }
   if ((flags & has_read_only) != 0) {
     r.read_only.row = decode_value(in, types);
-    for (auto left = in.varint(); left > 0; --left) {
-      r.read_only.fields.push_back(in.varint());
-      if (r.read_only.fields.back() >= r.read_only.row.type().fields.size())
-        throw decode_error("a forwarded command names a field that there is not");
-    }
+    // A field of a newer version had its default, or the row could not have been read.
+    for (auto left = in.varint(); left > 0; --left)
+      if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
   }
   r.command = decode_value(in, types);
   return r;
@@ -79,10 +83,18 @@ scalar read_scalar(wire::reader& in) {
   }
 }
 
-std::size_t read_below(wire::reader& in, std::size_t end) {
-  const auto n = in.varint();
-  if (n >= end) throw decode_error("a query names a collection, a finder or a field that there is not");
-  return n;
+collection_ref read_collection(wire::reader& in, const system_declaration& system) {
+  const collection_id wanted{in.byte() != 0, static_cast<stored_id>(in.varint())};
+  for (const auto& c : system.contexts)
+    if (c.resource && c.resource->id == wanted) return {false, c.index};
+  for (const auto& v : system.views)
+    if (v.resource.id == wanted) return {true, v.index};
+  throw decode_error("a query names a collection that this version does not declare");
+}
+
+std::size_t required(std::optional<std::size_t> position) {
+  if (!position) throw decode_error("a query names a finder or a field that this version does not declare");
+  return *position;
 }
 
 }  // namespace
@@ -116,29 +128,41 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
-  encoder{out}(q.from.view, q.from.index, r.offset, r.limit, r.after, r.scan_limit, r.sort.size());
-  for (const auto& key : r.sort)
-    wire::put_varint(out, 2 * (key.field ? *key.field + 2 : key.by_creation ? 1 : 0) + (key.descending ? 1 : 0));
+  const auto& resource = resource_of(system, q.from);
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.after, r.scan_limit, r.sort.size());
+  for (const auto& key : r.sort) {
+    const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
+    wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
+  }
   if (q.finder == nullptr) return;
-  wire::put_varint(out, static_cast<std::uint64_t>(q.finder - resource_of(system, q.from).finders.data()));
-  for (const auto& argument : q.arguments) put_scalar(out, argument);
+  encoder{out}(q.finder->id);
+  for (std::size_t i = 0; i < q.arguments.size(); ++i) {
+    const auto* const position = std::get_if<std::int64_t>(&q.arguments[i]);
+    const auto& f = q.finder->parameter(*resource.row, i);
+    put_scalar(out,
+               position != nullptr && f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *position))} : q.arguments[i]);
+  }
 }
 
 page_query read_page_query(wire::reader& in, const system_declaration& system) {
   page_query q;
-  q.from.view = in.byte() != 0;
-  q.from.index = static_cast<std::uint16_t>(read_below(in, q.from.view ? system.views.size() : system.contexts.size()));
-  if (!q.from.view && !system.contexts[q.from.index].resource) throw decode_error("a query names a context that has no collection");
+  q.from = read_collection(in, system);
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
   decoder{in}(r.offset, r.limit, r.after, r.scan_limit);
   for (auto left = in.varint(); left > 0; --left) {
-    const auto key = read_below(in, 2 * (resource.row->fields.size() + 2));
-    r.sort.push_back({key < 4 ? std::nullopt : std::optional(key / 2 - 2), key % 2 != 0, key / 2 == 1});
+    const auto key = in.varint();
+    r.sort.push_back(
+        {key < 4 ? std::nullopt : std::optional(required(position_of(resource.row->fields, key / 2 - 2))), key % 2 != 0, key / 2 == 1});
   }
   if (in.done()) return q;
-  q.finder = &resource.finders[read_below(in, resource.finders.size())];
-  while (q.arguments.size() < q.finder->fields.size()) q.arguments.push_back(read_scalar(in));
+  q.finder = &resource.finders[required(position_of(resource.finders, in.varint()))];
+  for (std::size_t i = 0; i < q.finder->fields.size(); ++i) {
+    auto& argument = q.arguments.emplace_back(read_scalar(in));
+    const auto* const id = std::get_if<std::int64_t>(&argument);
+    const auto& f = q.finder->parameter(*resource.row, i);
+    if (id != nullptr && f.kind == field_kind::literal) argument = literal_with(f, static_cast<stored_id>(*id));
+  }
   return q;
 }
 
@@ -149,7 +173,7 @@ std::string encode(const forwarded_command& c) {
                                                flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state));
   auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
-  put(r.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  put(std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
   if (r.trace.state) put(*r.trace.state);
   if (r.id) put(*r.id);
   if (r.expected_version) put(*r.expected_version);
@@ -159,7 +183,8 @@ std::string encode(const forwarded_command& c) {
   }
   if (r.read_only.row) {
     encode_value(r.read_only.row, out);
-    put(r.read_only.fields);
+    put(r.read_only.fields.size());
+    for (const auto at : r.read_only.fields) put(r.read_only.row.type().fields[at].id);
   }
   encode_value(r.command, out);
   return out;
@@ -186,7 +211,13 @@ std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_v
   const auto term = in.varint();
   const auto flags = in.byte();
   switch (kind) {
-    case message_kind::command: return forwarded_command{{in.varint(), number}, term, in.varint(), read_request(in, flags, types)};
+    case message_kind::command: {
+      forwarded_command c{{in.varint(), number}, term, in.varint(), {}};
+      try {
+        c.request = read_request(in, flags, types);
+      } catch (const decode_error& e) { c.unreadable = e.what(); }
+      return c;
+    }
     case message_kind::answer: return forwarded_answer{number, term, (flags & is_elsewhere) != 0, read_answer(in, flags, types)};
   }
   throw decode_error("a door sent something that is neither a command nor an answer");

@@ -92,8 +92,9 @@ std::string references_of(const system_declaration& system, const storage::snaps
   std::string out;
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;
-    wire::put_varint(out, all[c.state].size());
-    for (const auto& row : all[c.state]) put_stored_row(out, {row.id, 0, row.state});
+    std::string rows;
+    for (const auto& row : all[c.state]) put_stored_row(rows, {row.id, 0, row.state});
+    encoder{out}(c.id, rows);
   }
   return out;
 }
@@ -194,7 +195,7 @@ class shard_server {
 
   result<std::string> view_row_of(wire::reader& in) const {
     if (!is_declared_alike(in)) return storage::declared_otherwise();
-    const collection_ref view{true, static_cast<std::uint16_t>(in.varint())};
+    const collection_id view{true, static_cast<stored_id>(in.varint())};
     return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
       if (auto why = queries_.derived().refusal(now, view)) return std::move(*why);
       const auto found = now.get(storage::table::views, storage::row_key(view, in.varint()));
@@ -216,7 +217,7 @@ class shard_server {
   std::string old_numbers() {
     const std::lock_guard lock(old_numbers_mutex_);
     if (!old_numbers_.empty()) return old_numbers_;
-    auto listed = queries_.query([&](const auto& now) { return storage::homes::list_old(now, replica_.system.contexts.size()); });
+    auto listed = queries_.query([&](const auto& now) { return storage::homes::list_old(now, replica_.system); });
     if (replica_.is_there()) old_numbers_ = listed;
     return listed;
   }
@@ -543,8 +544,9 @@ shard_reader::shard_reader(parts p)
 shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
 
 std::string shard_reader::row_question(collection_ref from, std::uint64_t id) const {
-  if (from.view) return encode(question::view_row, server_->derived().fingerprint_of(from), from.index, id);
-  return encode(question::value, storage::table::state).append(storage::row_key(from, id));
+  const auto stored = resource_of(parts_.replica.system, from).id;
+  if (from.view) return encode(question::view_row, server_->derived().fingerprint_of(stored), stored.id, id);
+  return encode(question::value, storage::table::state).append(storage::row_key(stored, id));
 }
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
@@ -562,19 +564,22 @@ void shard_reader::fetch_references(std::function<void(result<actors::reference_
   calls_->call(encode(question::references), [&system = parts_.replica.system, done = std::move(done)](const result<std::string>& answer) {
     done(decoded<actors::reference_data::tables>(answer, [&](std::string_view bytes) {
       actors::reference_data::tables all;
-      wire::reader in(bytes);
-      for (const auto& c : system.contexts)
-        for (auto left = c.resource ? in.varint() : 0; left > 0; --left) {
-          auto r = read_stored_row(in, *c.resource->row);
-          all[c.state].push_back({r.id, std::move(r.row)});
+      for (wire::reader in(bytes); !in.done();) {
+        const auto c = std::ranges::find(system.contexts, static_cast<stored_id>(in.varint()), &context_declaration::id);
+        wire::reader rows(in.bytes());
+        if (c == system.contexts.end() || !c->resource) continue;  // no rule of this version reads it
+        while (!rows.done()) {
+          auto r = read_stored_row(rows, *c->state);
+          all[c->state].push_back({r.id, std::move(r.row)});
         }
+      }
       return all;
     }));
   });
 }
 
 result<page> shard_reader::ask_for(const page_query& wanted) const try {
-  auto asked = encode(question::page, server_->derived().fingerprint_of(wanted.from, wanted.finder));
+  auto asked = encode(question::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
   const auto answer = calls_->call(std::move(asked));
   wire::reader in(answer);

@@ -85,14 +85,15 @@ struct node_report {
   std::uint64_t up_ms = 0;          ///< since its process began
   std::uint64_t load_permille = 0;  ///< of all its processors' time
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t applied = 0;  ///< how far its state has come
-  piece_digest piece;         ///< the latest one
-  bool has_room = true;       ///< for changes
+  std::uint64_t applied = 0;      ///< how far its state has come
+  piece_digest piece;             ///< the latest one
+  bool has_room = true;           ///< for changes
+  std::uint64_t declaration = 0;  ///< storage::declaration_digest(); 0: the node is about to stop
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  if (io.has_more()) io(r.has_room);
+  io(r.has_room, r.declaration);
 }
 
 /// A leader to the nodes that have no replica of its shard: what they would know by one.

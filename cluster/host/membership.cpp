@@ -262,10 +262,11 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   return id;
 }
 
-std::optional<replica_id> membership::any_heir(const replica& leader, time now) const {
+std::optional<replica_id> membership::any_heir(const replica& leader, time now,
+                                               const std::function<bool(const std::string& node)>& among) const {
   std::optional<replica_id> latest;
   for (const auto& [name, row] : read_nodes(leader)) {
-    if (row.replica == leader.id() || !heir(leader, name, now)) continue;
+    if (row.replica == leader.id() || !heir(leader, name, now) || (among && !among(name))) continue;
     if (!latest || heard_.at(row.replica) > heard_.at(*latest)) latest = row.replica;
   }
   return latest;

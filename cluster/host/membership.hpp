@@ -109,7 +109,7 @@ class membership {
   /// The replica on this node, where it can lead: it runs, has caught up, and has room for changes.
   result<replica_id> heir(const replica& leader, const std::string& name, time now) const;
   /// Of those that can, and are not drained, the one that was heard of last.
-  std::optional<replica_id> any_heir(const replica& leader, time now) const;
+  std::optional<replica_id> any_heir(const replica& leader, time now, const std::function<bool(const std::string& node)>& among = {}) const;
 
  private:
   void warn_of_namesake(const announcement& a, time other_heard, time now);

@@ -108,6 +108,7 @@ void shard_host::open() {
 
 void shard_host::start(std::shared_ptr<command_desk> desk, std::shared_ptr<node_requests> requests, std::shared_ptr<node_faults> faults,
                        telemetry::metrics& metrics, std::shared_ptr<shard_reader> reader) {
+  check_declaration();
   reader_ = std::move(reader);
   desk_ = std::move(desk);
   requests_ = std::move(requests);
@@ -150,7 +151,9 @@ void shard_host::stop() {
   lead_changed_.notify_all();
   lead_thread_.join();  // the actors have ended: all that they did is committed
   post([this] {
-    if (const auto heir = members_.any_heir(*replica_, steady_clock::now())) transfer_to(*heir);
+    is_leaving_ = true;
+    report();  // first, or a node of another version would hand the lead back
+    if (const auto heir = next_leader()) transfer_to(*heir);
   });
   std::unique_lock lock(mutex_);
   stopping_ = true;
@@ -232,6 +235,7 @@ void shard_host::tick() {
   if (has_beaten && lease_wanted_.exchange(false)) reads_.gather(nobody_waits);  // the question goes with the heartbeat
   if (ticks_ % look_around_ticks != 0) return;
   const process::wake_batch reports;
+  check_declaration();
   look_at_nodes();
   report();
   compare_states();
@@ -240,7 +244,8 @@ void shard_host::tick() {
 }
 
 void shard_host::report() {
-  const auto own = self_.make(replica_->applied(), hashed_.digest, replica_->state().has_room());
+  auto own = self_.make(replica_->applied(), hashed_.digest, replica_->state().has_room());
+  own.declaration = is_leaving_ ? 0 : parts_.declaration;
   const auto message = encode(own);
   if (!news_ || parts_.placement.shard == 0 || replica_->applied() != 0)  // else it has nothing to add to what the first shard tells
     for (const auto& [name, address] : addresses_) send(name, report_channel, message);
@@ -287,7 +292,7 @@ void shard_host::give_up_lead(bool drained) {
   const auto now = steady_clock::now();
   const bool has_room = replica_->state().has_room();
   if ((!drained && has_room) || hand_over_ || !replica_->is_ready_to_lead() || now < gives_up_at_) return;
-  const auto heir = members_.any_heir(*replica_, now);
+  const auto heir = next_leader();
   if (!heir) return;
   gives_up_at_ = now + 3 * hand_over_max;
   if (!has_room)
@@ -311,7 +316,7 @@ void shard_host::look_around() {
     shown_.replicas = news_ ? news_->replicas : parts_.placement.replicas;
   }
   if (further) listeners_.wake();
-  lead_state lead{now.term, {}, replica_->is_ready_to_lead() && !hand_over_ && !is_forming_};
+  lead_state lead{now.term, {}, replica_->is_ready_to_lead() && !hand_over_ && !is_forming_ && !defers_to_stored_declaration()};
   lease_until_ms_ = lead.here ? lease_.until_ms(now.term) : 0;
   lead.node = lead.here ? parts_.owner.node : leader_name();
   {

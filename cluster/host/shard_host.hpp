@@ -14,6 +14,9 @@
 // it one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no
 // leader, announces itself, too, and is told to come back as a new replica.
 //
+// A leader notes its declaration in the data before its actors start. So a node with another declaration than the stored one hands the
+// lead on, as long as a voter with the stored one is up. A node that cannot read the stored declaration stops (ADR 93).
+//
 // With fewer replicas than nodes, a node may never be let in, or its replica may move away. Then its own is empty, it goes on announcing
 // itself, and the leader tells it the news of the shard.
 #pragma once
@@ -72,9 +75,12 @@ struct host_parts {
   std::vector<std::string> join;              ///< addresses of the cluster's nodes; what founding needs, where there is nothing yet
   std::chrono::milliseconds remove_after{0};  ///< another node, once it is silent for so long; 0: never
   replica_placement placement;
-  replica_parts replica;   ///< without its id, order and events
-  std::uint64_t seed = 0;  ///< random
-  std::string version;     ///< of this program
+  replica_parts replica;          ///< without its id, order and events
+  std::uint64_t seed = 0;         ///< random
+  std::string version;            ///< of this program
+  std::uint64_t declaration = 0;  ///< storage::declaration_digest() of its system
+  /// Throws storage_error if this node's declaration would misread the state. Then the node does not go on.
+  std::function<void(const storage::snapshot&)> check_declaration = {};
   /// From another shard's leader, or to it: cluster/door/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: they ended by themselves, also as this node's lead did. From any thread; not while they start.
@@ -185,6 +191,12 @@ class shard_host final : public storage::commit_order, public door_host {
   void look_at_nodes();
   std::string leader_name() const;
 
+  // For nodes of two versions: also in shard_members.cpp
+  void check_declaration();
+  bool defers_to_stored_declaration();
+  std::optional<std::uint64_t> declaration_of(const std::string& node) const;
+  std::optional<replica_id> next_leader() const;
+
   // For nodes without a replica: also in shard_members.cpp
   shard_news own_news() const;
   void tell_news();
@@ -242,9 +254,13 @@ class shard_host final : public storage::commit_order, public door_host {
     std::chrono::steady_clock::time_point until;
     membership::answer done;
   };
-  std::optional<hand_over> hand_over_;                 // under way: no actors run here
-  std::chrono::steady_clock::time_point gives_up_at_;  // not again before
-  std::uint64_t ticks_ = 0, raft_messages_ = 0;        // so far
+  std::optional<hand_over> hand_over_;                  // under way: no actors run here
+  std::chrono::steady_clock::time_point gives_up_at_;   // not again before
+  std::uint64_t ticks_ = 0, raft_messages_ = 0;         // so far
+  std::optional<std::uint64_t> checked_declaration_;    // the stored one that this node's was last checked against
+  std::uint64_t deferring_term_ = 0;                    // the last one in which this node was elected …
+  std::chrono::steady_clock::time_point defers_until_;  // … and how long it leaves the lead to a node of the stored declaration
+  bool is_leaving_ = false;
   leader_pacing pacing_;
   std::optional<shard_news> news_;  // the latest; none while this node has a replica
   std::chrono::steady_clock::time_point news_came_at_;

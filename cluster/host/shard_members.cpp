@@ -8,6 +8,7 @@
 #include "storage/directory/durable_file.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::cluster {
 
@@ -130,6 +131,9 @@ void shard_host::change_node(const std::string& name, node_change what, membersh
     const auto heir = members_.heir(*replica_, name, now);
     if (!heir) return done(heir.why());
     if (*heir == own_.replica) return done(std::nullopt);
+    if (declaration_of(name).value_or(parts_.declaration) != parts_.declaration)
+      return done(
+          rejection::conflict("The node '" + name + "' has another declaration. It leads once no node with the present one is up."));
     begin_hand_over(*heir, done);
   });
 }
@@ -137,8 +141,57 @@ void shard_host::change_node(const std::string& name, node_change what, membersh
 void shard_host::step_down() {
   post([this] {
     if (!replica_->is_ready_to_lead() || hand_over_) return;
-    if (const auto heir = members_.any_heir(*replica_, steady_clock::now())) begin_hand_over(*heir, [](const std::optional<rejection>&) {});
+    if (const auto heir = next_leader()) begin_hand_over(*heir, [](const std::optional<rejection>&) {});
   });
+}
+
+void shard_host::check_declaration() {
+  const auto state = replica_->state().read();
+  if (!parts_.check_declaration || !state->get(storage::table::meta, "format")) return;
+  const auto stored = storage::stored_digest(*state);
+  if (std::exchange(checked_declaration_, stored) != stored) parts_.check_declaration(*state);
+}
+
+// Nothing: the node has not reported yet.
+std::optional<std::uint64_t> shard_host::declaration_of(const std::string& node) const {
+  const std::lock_guard lock(shown_mutex_);
+  const auto found = reports_.find(node);
+  return found == reports_.end() ? std::nullopt : std::optional(found->second.of.declaration);
+}
+
+// One with the stored declaration, if there is any: another would hand the lead on again.
+std::optional<replica_id> shard_host::next_leader() const {
+  const auto now = steady_clock::now();
+  const auto stored = storage::stored_digest(*replica_->state().read());
+  const auto has_stored = [&](const std::string& node) { return declaration_of(node) == stored; };
+  const auto alike = members_.any_heir(*replica_, now, has_stored);
+  return alike ? alike : members_.any_heir(*replica_, now);
+}
+
+// Of a leader that is ready. The wait is bounded, as the shard takes no command meanwhile.
+bool shard_host::defers_to_stored_declaration() {
+  const auto now = steady_clock::now();
+  if (const auto term = replica_->agreement().status().term; std::exchange(deferring_term_, term) != term)
+    defers_until_ = now + hand_over_max;
+  if (now >= defers_until_) return false;
+  const auto state = replica_->state().read();
+  const auto stored = storage::stored_digest(*state);
+  bool is_awaited = false;
+  if (stored != 0 && parts_.declaration != 0 && stored != parts_.declaration) {
+    const auto up = reachable();
+    const auto drained = read_drained(*state);
+    for (const auto& [name, row] : read_nodes(*state)) {
+      if (!has(replica_->who().voters, row.replica) || drained.contains(name) || std::ranges::count(up, name) == 0) continue;
+      const auto declared = declaration_of(name);
+      is_awaited = is_awaited || declared.value_or(stored) == stored;
+      if (declared != stored || !members_.heir(*replica_, name, now)) continue;
+      hand_over_ = {row.replica, now + 2s, [](const std::optional<rejection>&) {}};
+      transfer_to(row.replica);
+      return true;
+    }
+  }
+  if (!is_awaited) defers_until_ = now;
+  return is_awaited;
 }
 
 // The actors end first, with all that they did committed; follow_lead() sees to that, and then asks Raft.

@@ -80,6 +80,8 @@ struct finder_declaration {
   const field_spec& parameter(const record_type& row, std::size_t i) const noexcept;
   /// The names on the way to it: "lines.productName".
   std::string path(const record_type& row, std::size_t i) const;
+  /// The same with the stored keys of the fields.
+  std::string stored_path(const record_type& row, std::size_t i) const;
   /// Whether it looks into a record or a list.
   bool looks_inside(const record_type& row) const noexcept;
   /// The distinct arguments that find the row, sorted: one set for each distinct item of a list. They are views of `row`.

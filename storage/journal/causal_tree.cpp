@@ -100,7 +100,7 @@ class shard_reader {
     return home == held.partition ? nullptr : find(held.partition, held.sequence, bytes_of(ref.id), confirms);
   }
 
-  bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref)).has_value(); }
+  bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref, all_.types)).has_value(); }
 
   std::pair<shard_id, record_ptr> beginning_of(record_ptr r, std::size_t climbed = 0) {
     for (; climbed < limits_.steps_max; ++climbed) {
@@ -225,7 +225,7 @@ class shard_reader {
 
   // A message that waited for so long that its consumer lies beyond the search.
   record_ptr find_in_history(const outbox_ref& ref, const address& to) {
-    const auto id = to.key.empty() ? to.id : read_number(s_, table::index, unique_key(to.context, to.key)).value_or(0);
+    const auto id = to.key.empty() ? to.id : read_number(s_, table::index, unique_key(all_.types.contexts[to.context], to.key)).value_or(0);
     record_ptr found;
     (void)walk_history(s_, all_.types, to.context, id, [&](journal_record r) {
       if (r.sequence <= ref.id.sequence || all_.records_left == 0) return false;

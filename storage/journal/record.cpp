@@ -24,23 +24,26 @@ enum part : std::uint8_t {
   part_arrived_from = 10,
 };
 
-void put_address(wire::writer& out, const address& a) {
-  out.varint(a.context);
+void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
+std::uint16_t read_context(wire::reader& in, const type_catalog& types) { return index_of_context(types, in.varint()); }
+
+void put_address(wire::writer& out, const address& a, const type_catalog& types) {
+  put_context(out, a.context, types);
   out.varint(a.id);
   out.bytes(a.key);
 }
 
 template <class Address>
-void read_address(wire::reader& in, Address& a) {
-  a.context = static_cast<std::uint16_t>(in.varint());
+void read_address(wire::reader& in, Address& a, const type_catalog& types) {
+  a.context = read_context(in, types);
   a.id = in.varint();
   a.key = in.bytes();
 }
 
 template <class Address>
-void read_address_or(wire::reader& in, bool is_written, Address& a, const Address& otherwise) {
+void read_address_or(wire::reader& in, bool is_written, Address& a, const Address& otherwise, const type_catalog& types) {
   if (is_written)
-    read_address(in, a);
+    read_address(in, a, types);
   else
     a = otherwise;
 }
@@ -53,14 +56,14 @@ void put_message_id(wire::writer& out, const message_id& id) {
 // Braces, unlike the arguments of a call, are evaluated from left to right.
 message_id read_message_id(wire::reader& in) { return {.sequence = in.varint(), .index = static_cast<std::uint32_t>(in.varint())}; }
 
-void put_ref(wire::writer& out, const outbox_ref& r) {
-  out.varint(r.where.context);
+void put_ref(wire::writer& out, const outbox_ref& r, const type_catalog& types) {
+  put_context(out, r.where.context, types);
   out.varint(r.where.partition);
   put_message_id(out, r.id);
 }
 
-outbox_ref read_ref(wire::reader& in) {
-  const lane where{.context = static_cast<std::uint16_t>(in.varint()), .partition = static_cast<std::uint16_t>(in.varint())};
+outbox_ref read_ref(wire::reader& in, const type_catalog& types) {
+  const lane where{.context = read_context(in, types), .partition = static_cast<std::uint16_t>(in.varint())};
   return {where, read_message_id(in)};
 }
 
@@ -140,9 +143,10 @@ unsigned differences(const address& subject, const address& correlation, const t
   return flags;
 }
 
-void put_differences(wire::writer& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace) {
-  if ((flags & other_subject) != 0) put_address(out, subject);
-  if ((flags & other_correlation) != 0) put_address(out, correlation);
+void put_differences(wire::writer& out, unsigned flags, const address& subject, const address& correlation, const trace_context& trace,
+                     const type_catalog& types) {
+  if ((flags & other_subject) != 0) put_address(out, subject, types);
+  if ((flags & other_correlation) != 0) put_address(out, correlation, types);
   if ((flags & other_trace_id) != 0) out.raw(as_bytes(trace.trace_id));
   if ((flags & other_span_id) != 0) out.raw(as_bytes(trace.span_id));
   if ((flags & other_trace_state) != 0) out.bytes(state_of(trace));
@@ -159,9 +163,10 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
 }
 
 // What put_differences wrote, the rest from the bearer.
-void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by) {
-  read_address_or(in, (flags & other_subject) != 0, subject, by.subject);
-  read_address_or(in, (flags & other_correlation) != 0, correlation, by.correlation);
+void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by,
+                      const type_catalog& types) {
+  read_address_or(in, (flags & other_subject) != 0, subject, by.subject, types);
+  read_address_or(in, (flags & other_correlation) != 0, correlation, by.correlation, types);
   trace = by.trace;
   read_trace(in, flags, trace);
 }
@@ -173,7 +178,7 @@ unsigned read_flags(wire::reader& in, std::uint64_t known) {
 }
 
 // A message without its number: that is its record's, or stands before it.
-void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
+void put_message(wire::writer& out, const stored_message& m, const bearer& by, const type_catalog& types) {
   unsigned flags = differences(m.from, m.correlation, m.trace, by);
   if (m.compensating) flags |= is_compensating;
   if (m.due_ms > 0) flags |= is_timer;
@@ -181,13 +186,13 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by) {
   if (m.first_id.sequence != 0) flags |= has_first_id;
   if (m.first_history != 0) flags |= has_first_history;
   out.varint(flags);
-  put_differences(out, flags, m.from, m.correlation, m.trace);
+  put_differences(out, flags, m.from, m.correlation, m.trace, types);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
-  if ((flags & other_lane_context) != 0) out.varint(m.ref.where.context);
+  if ((flags & other_lane_context) != 0) put_context(out, m.ref.where.context, types);
   if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
   if ((flags & has_first_history) != 0) out.fixed64(m.first_history);
   out.varint(m.ref.where.partition);
-  put_address(out, m.to);
+  put_address(out, m.to, types);
   out.varint(m.causation);
   encode_value(m.payload, out);
 }
@@ -196,34 +201,34 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   const auto flags = read_flags(
       in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id | has_first_history);
   stored_message m;
-  read_differences(in, flags, m.from, m.correlation, m.trace, by);
+  read_differences(in, flags, m.from, m.correlation, m.trace, by, types);
   m.compensating = (flags & is_compensating) != 0;
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
-  if ((flags & other_lane_context) != 0) m.ref.where.context = static_cast<std::uint16_t>(in.varint());
+  if ((flags & other_lane_context) != 0) m.ref.where.context = read_context(in, types);
   if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
   if ((flags & has_first_history) != 0) m.first_history = in.fixed64();
   m.ref.where.partition = static_cast<std::uint16_t>(in.varint());
-  read_address(in, m.to);
+  read_address(in, m.to, types);
   if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;
   m.causation = in.varint();
   m.payload = decode_value(in, types);
   return m;
 }
 
-void put_hold(wire::writer& out, const hold& h, const bearer& by) {
+void put_hold(wire::writer& out, const hold& h, const bearer& by, const type_catalog& types) {
   const auto flags = differences(h.subject, h.correlation, h.trace, by);
   out.varint(flags);
-  put_differences(out, flags, h.subject, h.correlation, h.trace);
+  put_differences(out, flags, h.subject, h.correlation, h.trace, types);
   out.byte(h.undo ? '\1' : '\0');
   if (h.undo) encode_value(h.undo, out);
   out.varint(h.messages.size());
-  for (const auto& m : h.messages) put_message(out, m, {h.subject, h.correlation, h.trace});
+  for (const auto& m : h.messages) put_message(out, m, {h.subject, h.correlation, h.trace}, types);
 }
 
 hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
   hold h;
   const auto flags = read_flags(in, conversation_flags | other_subject);
-  read_differences(in, flags, h.subject, h.correlation, h.trace, by);
+  read_differences(in, flags, h.subject, h.correlation, h.trace, by, types);
   if (in.byte() != 0) h.undo = decode_value(in, types);
   for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, {h.subject, h.correlation, h.trace}, types));
   return h;
@@ -231,11 +236,11 @@ hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
 
 // `Head`: a journal_record, or what has these members of it.
 template <class Head>
-void read_before_parts(Head& r, wire::reader& in) {
+void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
   const auto flags = read_flags(in, conversation_flags | is_compensating);
   r.at.ms = static_cast<std::int64_t>(in.varint());
-  read_address(in, r.subject);
-  read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject);
+  read_address(in, r.subject, types);
+  read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
   read_trace(in, flags, r.trace);
   r.compensating = (flags & is_compensating) != 0;
   r.previous = in.varint();
@@ -247,8 +252,8 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
   switch (which) {
     case part_event: r.events.push_back(decode_value(in, types)); break;
     case part_message: r.messages.push_back(read_message(in, by, types)); break;
-    case part_consumed: r.consumed.push_back(read_ref(in)); break;
-    case part_confirmed: r.confirmed.push_back(read_ref(in)); break;
+    case part_consumed: r.consumed.push_back(read_ref(in, types)); break;
+    case part_confirmed: r.confirmed.push_back(read_ref(in, types)); break;
     case part_fired: {
       const auto due = static_cast<std::int64_t>(in.varint());
       r.fired.emplace_back(due, read_message_id(in));
@@ -265,14 +270,14 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
 
 }  // namespace
 
-void encode_message(const stored_message& m, wire::writer& out) {
+void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
   put_message_id(out, m.ref.id);
-  put_message(out, m, nobody);
+  put_message(out, m, nobody, types);
 }
 
-void encode_message(const stored_message& m, std::string& out) {
+void encode_message(const stored_message& m, std::string& out, const type_catalog& types) {
   wire::writer whole;
-  encode_message(m, whole);
+  encode_message(m, whole, types);
   out.append(whole.view());
 }
 
@@ -283,9 +288,9 @@ stored_message decode_message(wire::reader& in, const type_catalog& types) {
   return m;
 }
 
-std::string encode_hold(const hold& h) {
+std::string encode_hold(const hold& h, const type_catalog& types) {
   wire::writer out;
-  put_hold(out, h, nobody);
+  put_hold(out, h, nobody, types);
   return out.str();
 }
 
@@ -294,9 +299,9 @@ hold decode_hold(std::string_view bytes, const type_catalog& types) {
   return read_hold(in, nobody, types);
 }
 
-std::string encode_dead_letter(const dead_letter& d) {
+std::string encode_dead_letter(const dead_letter& d, const type_catalog& types) {
   wire::writer out;
-  encode_message(d.message, out);
+  encode_message(d.message, out, types);
   out.bytes(d.error);
   out.varint(d.attempts);
   out.varint(static_cast<std::uint64_t>(d.at.ms));
@@ -319,7 +324,7 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
   return d;
 }
 
-std::string encode_body(const journal_record& r) {
+std::string encode_body(const journal_record& r, const type_catalog& types) {
   wire::writer out;
   out.reserve(512);
   const bearer own{r.subject, r.correlation, r.trace};
@@ -327,8 +332,8 @@ std::string encode_body(const journal_record& r) {
   if (r.compensating) flags |= is_compensating;
   out.varint(flags);
   out.varint(static_cast<std::uint64_t>(r.at.ms));
-  put_address(out, r.subject);
-  put_differences(out, flags, r.subject, r.correlation, r.trace);
+  put_address(out, r.subject, types);
+  put_differences(out, flags, r.subject, r.correlation, r.trace, types);
   out.varint(r.previous);
   out.varint(r.version);
   out.varint(r.causation);
@@ -338,16 +343,16 @@ std::string encode_body(const journal_record& r) {
     return out;
   };
   for (const auto& e : r.events) encode_value(e, tagged(part_event));
-  for (const auto& m : r.messages) put_message(tagged(part_message), m, own);
-  for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c);
-  for (const auto& c : r.confirmed) put_ref(tagged(part_confirmed), c);
+  for (const auto& m : r.messages) put_message(tagged(part_message), m, own, types);
+  for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c, types);
+  for (const auto& c : r.confirmed) put_ref(tagged(part_confirmed), c, types);
   for (const auto& [due, id] : r.fired) {
     tagged(part_fired).varint(static_cast<std::uint64_t>(due));
     put_message_id(out, id);
   }
-  if (r.held) put_hold(tagged(part_hold), *r.held, own);
+  if (r.held) put_hold(tagged(part_hold), *r.held, own, types);
   if (r.idempotency) put_key(tagged(part_idempotency), *r.idempotency);
-  if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered));
+  if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered, types));
   for (const auto id : r.dead_letters_removed) tagged(part_dead_letters_removed).varint(id);
   if (r.arrived_from) tagged(part_arrived_from).varint(*r.arrived_from);
   tagged(part_end);
@@ -359,7 +364,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
   journal_record r;
   r.sequence = sequence;
   r.partition = partition;
-  read_before_parts(r, in);
+  read_before_parts(r, in, types);
   for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, {r.subject, r.correlation, r.trace}, types);
   // The sequence is allocated when the record is appended, after its body was encoded: messages get theirs here.
   std::uint32_t index = 0;
@@ -374,7 +379,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
 }
 
 // Events are a record's first parts.
-[[gnu::flatten]] record_head decode_head(std::uint64_t sequence, std::string_view body) {
+[[gnu::flatten]] record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types) {
   wire::reader in(body);
   struct {
     struct {
@@ -387,7 +392,7 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     std::uint64_t previous, version, causation;
     bool compensating;
   } r;
-  read_before_parts(r, in);
+  read_before_parts(r, in, types);
   record_head head{sequence, 0, r.subject.context, r.subject.id, r.at, std::move(r.trace), r.causation, in.rest()};
   for (; in.byte() == part_event; ++head.events) {
     in.bytes();  // as encode_value writes it: name, version, fields

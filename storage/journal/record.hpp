@@ -189,22 +189,22 @@ void for_each_address(journal_record& r, Visit visit) {
 }
 
 /// The body of a record: everything but sequence, partition and checksums, which its surroundings say.
-std::string encode_body(const journal_record& r);
+std::string encode_body(const journal_record& r, const type_catalog& types);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
 /// Its events without its messages and holds, which take most of the time to decode. Throws decode_error.
-record_head decode_head(std::uint64_t sequence, std::string_view body);
+record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types);
 /// Takes the first event off record_head::encoded. Throws decode_error.
 value decode_next_event(std::string_view& encoded, const type_catalog& types);
 
-void encode_message(const stored_message& m, wire::writer& out);
-void encode_message(const stored_message& m, std::string& out);
+void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types);
+void encode_message(const stored_message& m, std::string& out, const type_catalog& types);
 stored_message decode_message(wire::reader& in, const type_catalog& types);
 
-std::string encode_hold(const hold& h);
+std::string encode_hold(const hold& h, const type_catalog& types);
 hold decode_hold(std::string_view bytes, const type_catalog& types);
 
-std::string encode_dead_letter(const dead_letter& d);
+std::string encode_dead_letter(const dead_letter& d, const type_catalog& types);
 dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types);
 
 /// Which lane a message goes to. Stable for ever: it is part of keys on disk.

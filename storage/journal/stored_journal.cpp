@@ -200,7 +200,8 @@ chain_end read_chain_end(const snapshot& s) {
   return {.sequence = in.fixed64(), .checksum = in.fixed64()};
 }
 
-journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), counters_(contexts) {
+journal_writer::journal_writer(store& s, const system_declaration& system)
+    : store_(s), types_(system.catalog()), counters_(system.contexts.size()) {
   const auto now = s.read();
   chain_ = read_chain_end(*now);
   if (chain_.sequence != 0) {
@@ -213,8 +214,7 @@ journal_writer::journal_writer(store& s, std::size_t contexts) : store_(s), coun
               "the journal's last record does not match its checksum; run 'crema verify', then 'crema restore' from a backup"));
   }
   next_sequence_ = crema::storage::next_sequence(*now);
-  for (std::size_t c = 0; c < contexts; ++c)
-    counters_[c] = read_number(*now, table::meta, counter_key(static_cast<std::uint16_t>(c))).value_or(0);
+  for (const auto& c : system.contexts) counters_[c.index] = read_number(*now, table::meta, counter_key(c.id)).value_or(0);
 }
 
 // What some steps change together. They outlive it.
@@ -277,16 +277,18 @@ class journal_writer::batch {
     // Put and consumed within one batch, an entry never touches the disk.
     for (const auto* refs : {&r.consumed, &r.confirmed})
       for (const auto& ref : *refs)
-        if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref));
+        if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref, log_.types_));
     for (const auto& timer : r.fired) {
       const auto is_it = [&](const auto& e) { return e.first.id == timer.second; };
       if (erase_if(fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
     }
+    const auto context = log_.types_.contexts.at(r.subject.context);
     if (r.idempotency && own_row)
-      put(table::idempotency, as_bytes(r.idempotency->key), idempotency_value(r.idempotency->fingerprint, r.at, r.subject, *own_row));
-    if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered));
+      put(table::idempotency, as_bytes(r.idempotency->key),
+          idempotency_value(r.idempotency->fingerprint, r.at, context, r.subject.id, *own_row));
+    if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered, log_.types_));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
-    if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, r.subject.context), arrivals_value(r.messages.back().first_id));
+    if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
     // The number of the aggregate that began the conversation counts as allocated, too: a failed chain left records under it.
     for (const auto* a : {&r.subject, &r.correlation})
       if (a->context < log_.counters_.size()) log_.counters_[a->context] = std::max(log_.counters_[a->context], a->id);
@@ -300,10 +302,10 @@ class journal_writer::batch {
   void put_waiting(const outbox_ref& ref, const outbox_entry& e) {
     const bool is_timer = e.message != nullptr && e.message->due_ms > 0;
     append_head(own_, is_timer ? table::timers : table::outbox, false);
-    own_.bytes(is_timer ? timer_key(e.message->due_ms, ref.id) : outbox_key(ref));
+    own_.bytes(is_timer ? timer_key(e.message->due_ms, ref.id) : outbox_key(ref, log_.types_));
     own_.delimited([&] {
       own_.byte(e.held != nullptr);
-      e.held != nullptr ? own_.raw(encode_hold(*e.held)) : encode_message(*e.message, own_);
+      e.held != nullptr ? own_.raw(encode_hold(*e.held, log_.types_)) : encode_message(*e.message, own_, log_.types_);
     });
   }
 
@@ -315,7 +317,7 @@ class journal_writer::batch {
     }
     for (std::size_t c = 0; c < counters_before_.size(); ++c)
       if (log_.counters_[c] != counters_before_[c])
-        tx_->put(table::meta, counter_key(static_cast<std::uint16_t>(c)), number_key(log_.counters_[c]));
+        tx_->put(table::meta, counter_key(log_.types_.contexts[c]), number_key(log_.counters_[c]));
     for (const auto& [collection, more] : rows_added_) {
       const auto key = row_count_key(collection);
       const auto [rows, is_first] = log_.row_counts_.try_emplace(collection);
@@ -331,7 +333,7 @@ class journal_writer::batch {
   block_builder block_;
   boost::unordered_flat_map<outbox_ref, outbox_entry> fresh_;
   const std::vector<std::uint64_t> counters_before_;
-  std::map<collection_ref, std::int64_t> rows_added_;
+  std::map<collection_id, std::int64_t> rows_added_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
   std::vector<const commit_item*> last_;                          // those with before_commit
   bool has_records_ = false;

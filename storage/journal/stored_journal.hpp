@@ -104,8 +104,10 @@ chain_end read_chain_end(const snapshot& s);
 class journal_writer {
  public:
   /// Reads where the log ends. Throws storage_error (corrupt) where the tail does not match its checksum.
-  journal_writer(store& s, std::size_t contexts);
+  journal_writer(store& s, const system_declaration& system);
 
+  /// Any thread may use it.
+  const type_catalog& types() const noexcept { return types_; }
   std::uint64_t next_sequence() const noexcept { return next_sequence_; }
 
   /// Steps in the order of the log, in one transaction; later changes of a key replace earlier ones. Throws storage_error; then nothing may
@@ -116,9 +118,10 @@ class journal_writer {
   class batch;
 
   store& store_;
+  const type_catalog types_;
   chain_end chain_;
   std::vector<std::uint64_t> counters_;  ///< highest number allocated, by context
-  std::map<collection_ref, std::uint64_t> row_counts_;
+  std::map<collection_id, std::uint64_t> row_counts_;
   std::uint64_t next_sequence_ = 1;
 };
 

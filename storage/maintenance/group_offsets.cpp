@@ -36,7 +36,7 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
       meant = meant.substr(equals + 1, slash - equals - 1);
     }
     for (const auto& c : system.contexts)
-      if (meant == system.name + "." + c.name) r.context = c.index;
+      if (meant == system.name + "." + c.stored_name) r.context = c.index;
     if ((!r.context && meant != system.name) || r.parts > feed::buckets || partitions.rbegin()->first >= shards_.before * r.parts) {
       unknown_topics_.push_back(std::string("the offsets of group '")
                                     .append(group)

@@ -15,6 +15,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/previous_format.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
@@ -39,7 +40,7 @@ constexpr std::size_t candidates_shown = 10;
 
 // What is not later than a time has more than one end where the clock was set back behind records that are later. Then people choose.
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now) {
-  const auto types = system.catalog();
+  const auto types = catalog_of_source(*from.front()->read(), system);
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
   bool inside = false;  // of a run of records that are not later
@@ -103,7 +104,7 @@ void check_source(const data_source& from, const system_declaration& system) {
     const auto now = from[s]->read();
     if (!now->get(table::meta, "format"))
       refuse_format(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
-    check_format(*now, system);
+    (void)catalog_of_source(*now, system);
     require_shard_place(*now, {s, shards}, "the data to restore from");
   }
 }
@@ -153,11 +154,12 @@ class respelling {
   // Lets the record of a merged aggregate follow the one before it. Once for each, in order, with its final sequence.
   void merge(journal_record& r) {
     const auto found = merged_.find({r.subject.context, r.subject.id});
-    if (found == merged_.end()) return;
     const auto& context = system_.contexts[r.subject.context];
+    if (found == merged_.end() || context.is_removed) return;
     auto& one = found->second;
     if (!one.state) one.state = context.state->make();
     for (auto& e : r.events) {
+      if (e.type().is_removed) continue;
       if (const auto restated = context.evolver_of(e.type())->restated) e = restated(one.state.get(), e.data());
       fold(context, one.state.get(), {e});
     }
@@ -211,12 +213,13 @@ class respelling {
 // Replays records into `to`, deriving again what a live step derives.
 class replay {
  public:
-  replay(store& to, const system_declaration& system) : to_(to), system_(system), journal_(to, system.contexts.size()) {}
+  replay(store& to, const system_declaration& system) : to_(to), system_(system), journal_(to, system) {}
 
-  void take(journal_record record, std::string body) {
+  /// `stored_body`: that of the record, if it can stay as it is.
+  void take(journal_record record, std::optional<std::string_view> stored_body = {}) {
     commit_item item;
-    item.body = std::move(body);
-    if (!record.events.empty() || record.idempotency) derive(item, record);
+    item.body = stored_body ? std::string(*stored_body) : encode_body(record, journal_.types());
+    if ((!record.events.empty() || record.idempotency) && !system_.contexts[record.subject.context].is_removed) derive(item, record);
     end_ = std::max(end_, record.sequence + record.width());
     item.record = std::make_shared<journal_record>(std::move(record));
     batch_.push_back(std::move(item));
@@ -242,7 +245,7 @@ class replay {
   };
 
   const context_declaration& context_of(const journal_record& r) const {
-    if (r.subject.context >= system_.contexts.size() || system_.contexts[r.subject.context].state == nullptr)
+    if (system_.contexts[r.subject.context].state == nullptr)
       throw storage_error(storage_errc::corrupt,
                           "record " + std::to_string(r.sequence) + " names a context that this system does not have");
     return system_.contexts[r.subject.context];
@@ -253,9 +256,9 @@ class replay {
     auto& a = at->second;
     if (!fresh) return a;
     const auto now = to_.read();
-    if (auto row = read_row(*now, *context.state, {false, context.index}, id))
+    if (auto row = read_row(*now, *context.state, context.resource->id, id))
       a = {std::move(row->row), row->version, false, row->created};
-    else if (auto archived = read_row(*now, *context.state, archive_of(context.index), id))
+    else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
       a = {std::move(archived->row), archived->version, true, archived->created};
     else
       a.state = value(*context.state, context.state->make());
@@ -289,7 +292,7 @@ template <class Visit>
 restore_report walk(const data_source& from, const system_declaration& system, const restore_target& upto, const progress_handler& progress,
                     const std::string& doing, Visit visit) {
   restore_report report;
-  const auto types = system.catalog();
+  const auto types = catalog_of_source(*from.front()->read(), system);
   const auto partitions = partitions_of(*from.front());
   std::vector<std::uint64_t> checksums(from.size());  // of the last record, by shard
   merged_log log(from);
@@ -316,7 +319,7 @@ void finish_equally(std::deque<replay>& shards, timestamp at) {
   last.at = at;
   for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
   for (auto& s : shards)
-    if (s.end() <= last.sequence) s.take(last, encode_body(last));
+    if (s.end() <= last.sequence) s.take(last);
   for (auto& s : shards) s.flush();
 }
 
@@ -327,14 +330,14 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
 }
 
 // Those that some shards have, and merged_log leaves out.
-std::uint64_t events_behind_cut(const data_source& from) {
+std::uint64_t events_behind_cut(const data_source& from, const type_catalog& types) {
   const auto end = merged_log(from).end_offset() / from.size();
   std::uint64_t events = 0;
   for (const auto* const s : from) {
     const auto now = s->read();
     if (next_sequence(*now) == end) continue;
     for (journal_reader log(*now, end); const auto raw = log.next();)
-      if (raw->sequence >= end && raw->intact()) events += decode_head(raw->sequence, raw->body).events;
+      if (raw->sequence >= end && raw->intact()) events += decode_head(raw->sequence, raw->body, types).events;
   }
   return events;
 }
@@ -349,6 +352,7 @@ class conversion {
              const progress_handler& progress, eraser* forgets)
       : from_(from), system_(system), upto_(upto), progress_(progress), forgets_(forgets), spellings_(system) {
     check_source(from, system);
+    old_types_ = catalog_of_source(*from.front()->read(), system);
     if (forgets != nullptr || !system.formats.country.empty()) survey();
     change_ = {static_cast<shard_id>(from.size()), shards, spellings_.spellings() > 0};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
@@ -375,7 +379,7 @@ class conversion {
     }
     report_.respelled = spellings_.spellings();
     for (const auto& c : system_.contexts)
-      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c.name)).has_value(); }))
+      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
         report_.stopped.push_back(c.name);
     list_lost_events();
     list_other_losses();
@@ -387,17 +391,18 @@ class conversion {
   void write_notes(store& to, shard_id shard) const {
     const auto tx = to.write();
     if (change_.moves())
-      homes::write(*tx, homes_, shard);
+      homes::write(*tx, homes_, shard, system_);
     else
-      homes::copy(*from_[shard]->read(), *tx, system_.contexts.size());
+      homes::copy(*from_[shard]->read(), old_types_, *tx, system_);
     for (const auto& c : system_.contexts) {
-      const auto key = counter_key(c.index);
+      const auto key = counter_key(c.id);
       const auto own = read_number(*tx, table::meta, key).value_or(0);
-      const auto old = read_number(*tx, table::meta, allocated_before_key(c.index)).value_or(0);
-      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, key) : 0); allocated > own)
+      const auto old = read_number(*tx, table::meta, allocated_before_key(c.id)).value_or(0);
+      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, counter_key(old_types_.contexts[c.index])) : 0);
+          allocated > own)
         tx->put(table::meta, key, number_key(allocated));
     }
-    for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(context), "1");
+    for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
     if (shard == 0) groups_->write(*tx);
     tx->commit();
   }
@@ -419,8 +424,9 @@ class conversion {
     report_ = walk(from_, system_, upto_, progress_, doing, [&](journal_record& r, std::string_view body, shard_id shard) {
       if (is_last) groups_->take_old(r, shard);
       spellings_.respell(r);
-      const bool erased = forgets_ != nullptr && forgets_->erase(r);  // before it is placed: a pseudonym has another lane
-      const bool changed = keep_notification_ids(r, histories_[shard]) || erased;
+      if (forgets_ != nullptr) forgets_->erase(r);  // before it is placed: a pseudonym has another lane
+      // A stored body may have personal data in fields that were removed since. Encoding it again drops them.
+      const bool changed = keep_notification_ids(r, histories_[shard]) || forgets_ != nullptr || old_types_.convert_fields;
       take(std::move(r), changed ? std::nullopt : std::optional(body), shard);
     });
   }
@@ -431,7 +437,7 @@ class conversion {
       const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
       if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
         report_.not_kept.push_back("what was recorded after offset " + std::to_string(report_.last_offset) + " (--to)");
-    } else if (const auto events = events_behind_cut(from_); events > 0) {
+    } else if (const auto events = events_behind_cut(from_, old_types_); events > 0) {
       report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
     }
   }
@@ -444,7 +450,8 @@ class conversion {
       all.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
     if (!change_.moves()) return;
     for (const auto& v : system_.views)
-      if (highest_number(from_, view_number_key(v.index)) > 0) all.push_back("the numbers of the rows of /" + v.resource.collection);
+      if (highest_number(from_, view_number_key(old_types_.convert_fields ? static_cast<stored_id>(v.index) : v.resource.id.id)) > 0)
+        all.push_back("the numbers of the rows of /" + v.resource.collection);
     if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
     if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");
   }
@@ -454,6 +461,7 @@ class conversion {
   const restore_target& upto_;
   const progress_handler& progress_;
   eraser* const forgets_;
+  type_catalog old_types_;
   respelling spellings_;
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
@@ -491,7 +499,7 @@ std::optional<merged_log::entry> merged_log::next() {
 
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now) {
   if (!target.sequence && !target.time) return {};
-  for (const auto* const s : from) check_format(*s->read(), system);
+  for (const auto* const s : from) (void)catalog_of_source(*s->read(), system);
   if (target.sequence) return {checked_offset(from, *target.sequence), {}};
   return {end_by_time(from, system, *target.time, now), {}};
 }
@@ -517,8 +525,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     into.emplace_back(*s, system);
   }
   auto report = records.run("records restored", [&](journal_record r, std::optional<std::string_view> unchanged, shard_id shard) {
-    auto body = unchanged ? std::string(*unchanged) : encode_body(r);
-    into[shard].take(std::move(r), std::move(body));
+    into[shard].take(std::move(r), unchanged);
   });
   finish_equally(into, report.last_time);
   for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s);

@@ -89,12 +89,12 @@ bool is_as_recorded(const verify_scope& in, const message_id& id, std::string_vi
   if (!r) return false;
   wire::reader bytes(entry);
   if (const auto flag = bytes.byte(); flag != 0) {
-    const auto stored = encode_hold(decode_hold(bytes.rest(), in.types));
-    return flag == 1 && id.index == 0 && r->held && stored == encode_hold(*r->held);
+    const auto stored = encode_hold(decode_hold(bytes.rest(), in.types), in.types);
+    return flag == 1 && id.index == 0 && r->held && stored == encode_hold(*r->held, in.types);
   }
   std::string stored, recorded;
-  encode_message(decode_message(bytes, in.types), stored);
-  if (id.index > 0 && id.index <= r->messages.size()) encode_message(r->messages[id.index - 1], recorded);
+  encode_message(decode_message(bytes, in.types), stored, in.types);
+  if (id.index > 0 && id.index <= r->messages.size()) encode_message(r->messages[id.index - 1], recorded, in.types);
   return stored == recorded;
 }
 
@@ -181,14 +181,16 @@ class log_check {
   }
 
   void compare_outbox() const {
+    std::map<std::string, outbox_ref> by_key;
+    for (const auto& ref : outbox_) by_key.emplace(outbox_key(ref, in_.types), ref);
     compare_table(
-        in_, table::outbox, outbox_, [](const auto& e) { return outbox_key(e); },
+        in_, table::outbox, by_key, [](const auto& e) { return e.first; },
         [&](const auto& e, std::string_view stored) {
-          if (!is_as_recorded(in_, e.id, stored)) in_.fault("The outbox holds another " + name_of(e) + " than the journal.");
+          if (!is_as_recorded(in_, e.second.id, stored)) in_.fault("The outbox holds another " + name_of(e.second) + " than the journal.");
         },
-        [&](const auto& e) { in_.fault("The outbox lacks " + name_of(e) + ", which nobody has settled."); },
+        [&](const auto& e) { in_.fault("The outbox lacks " + name_of(e.second) + ", which nobody has settled."); },
         [&](std::string_view key) {
-          in_.fault("The outbox holds " + name_of(parse_outbox_key(key)) + ", which the journal does not leave over.");
+          in_.fault("The outbox holds " + name_of(parse_outbox_key(key, in_.types)) + ", which the journal does not leave over.");
         });
   }
 
@@ -211,7 +213,8 @@ class log_check {
         in_, table::deadletters, dead_letters_, [](const auto& e) { return number_key(e); },
         [&](const auto& e, std::string_view stored) {
           const auto r = read_record(in_.now, e, in_.types);
-          if (!r || !r->dead_lettered || encode_dead_letter(decode_dead_letter(stored, in_.types)) != encode_dead_letter(*r->dead_lettered))
+          if (!r || !r->dead_lettered ||
+              encode_dead_letter(decode_dead_letter(stored, in_.types), in_.types) != encode_dead_letter(*r->dead_lettered, in_.types))
             in_.fault("Dead letter " + std::to_string(e) + " is another than the journal's.");
         },
         [&](const auto& e) { in_.fault("Dead letter " + std::to_string(e) + " is missing."); },
@@ -220,7 +223,7 @@ class log_check {
 
   void check_counters() const {
     for (const auto& [context, highest] : highest_) {
-      const auto allocated = read_number(in_.now, table::meta, counter_key(context)).value_or(0);
+      const auto allocated = read_number(in_.now, table::meta, counter_key(in_.types.contexts[context])).value_or(0);
       if (allocated < highest)
         in_.fault("The counter of " + in_.name_of(context, highest) + " stands at " + std::to_string(allocated) +
                   ": that number would be allocated again.");
@@ -229,7 +232,7 @@ class log_check {
 
   void check_arrivals() const {
     for (const auto& [lane, last] : arrived_)
-      if (read_arrivals(in_.now, lane.first, lane.second) != last)
+      if (read_arrivals(in_.now, lane.first, in_.types.contexts[lane.second]) != last)
         in_.fault("What came from shard " + std::to_string(lane.first) +
                   " is noted as far as another message than the journal's last: it would be taken in twice, or not at all.");
   }

@@ -24,9 +24,9 @@ class aggregates_check final : public rows_check {
   void take(const std::shared_ptr<const journal_record>& record) override {
     const auto& r = *record;
     if (r.events.empty() && !r.idempotency) return;  // bookkeeping: it leaves the row as it is
-    if (r.subject.context >= in_.system.contexts.size() || in_.system.contexts[r.subject.context].state == nullptr) {
-      if (first_walk_)
-        in_.fault(place_of(r) + " names context " + std::to_string(r.subject.context) + ", which has no aggregates in this system.");
+    if (const auto& context = in_.system.contexts[r.subject.context]; context.state == nullptr) {
+      if (first_walk_ && !context.is_removed)
+        in_.fault(place_of(r) + " names context '" + context.name + "', which has no aggregates in this system.");
       return;
     }
     auto* const a = find(r);
@@ -115,8 +115,8 @@ class aggregates_check final : public rows_check {
   }
 
   std::uint64_t last_in_row(const context_declaration& context, std::uint64_t id) const try {
-    auto row = in_.now.get(table::state, row_key({false, context.index}, id));
-    if (!row && context.archived) row = in_.now.get(table::state, row_key(archive_of(context.index), id));
+    auto row = in_.now.get(table::state, row_key(context.resource->id, id));
+    if (!row && context.archived) row = in_.now.get(table::state, row_key(archive_of(context.id), id));
     return row ? decode_row_header(*row).sequence : 0;
   } catch (const std::exception&) {  // told of when it is compared
     return 0;
@@ -146,7 +146,7 @@ class aggregates_check final : public rows_check {
       ++in_.totals.idempotency_keys;
       const auto& type = *in_.system.contexts[r.subject.context].state;
       const bool same_answer =
-          entry.context == r.subject.context && entry.id == r.subject.id && sequence == r.sequence &&
+          entry.context == in_.types.contexts[r.subject.context] && entry.id == r.subject.id && sequence == r.sequence &&
           encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
               encode_row({0, a.version}, value(type, a.state));
       if (!same_answer || entry.fingerprint != r.idempotency->fingerprint || entry.at != r.at)
@@ -158,7 +158,7 @@ class aggregates_check final : public rows_check {
     const auto& context = in_.system.contexts[who.first];
     const value state(*context.state, a.state);
     const bool archived = a.version > 0 && context.archived && context.archived(state.data());
-    const auto where = archived ? archive_of(who.first) : collection_ref{false, who.first};
+    const auto where = archived ? archive_of(context.id) : context.resource->id;
     const bool in_collection = a.version > 0 && !archived;
     ++in_.totals.state_rows;
     if (in_collection) ++in_.totals.collection_rows[who.first];
@@ -195,19 +195,19 @@ class aggregates_check final : public rows_check {
 
   void compare_indexes(const context_declaration& context, const name& who, const aggregate& a, const value& state, bool in_collection) {
     if (in_collection) {
-      for (const auto& key : index_keys({false, who.first}, *context.resource, who.second, state)) {
+      for (const auto& key : index_keys(*context.resource, who.second, state)) {
         const auto owner = owner_of(key);
-        const auto finder = owner.finder;
         const bool is_there = in_.now.get(table::index, key).has_value();
         if (in_.is_obsolete(finder_of(owner)) || (!is_there && !in_.is_indexed(finder_of(owner), who.second))) continue;
         ++in_.totals.index_entries;
         if (!is_there)
-          in_.fault(in_.name_of(who.first, who.second) + " is missing from the index of '" + context.resource->finders[finder].name + "'.");
+          in_.fault(in_.name_of(who.first, who.second) + " is missing from the index of '" +
+                    std::ranges::find(context.resource->finders, owner.finder, &finder_declaration::id)->name + "'.");
       }
     }
     if (a.key.empty() || a.version == 0) return;
     ++in_.totals.index_entries;
-    if (read_number(in_.now, table::index, unique_key(who.first, a.key)) != who.second)
+    if (read_number(in_.now, table::index, unique_key(context.id, a.key)) != who.second)
       in_.fault(in_.name_of(who.first, who.second) + " is not the one that is found under its key.");
   }
 
@@ -224,7 +224,7 @@ constexpr std::size_t records_per_write = 5000;
 
 // Whatever comes later is not in the view's rows yet.
 std::uint64_t position_of(const snapshot& s, const view_declaration& view) {
-  const auto bytes = s.get(table::meta, checkpoint_key(view.index));
+  const auto bytes = s.get(table::meta, checkpoint_key(view.resource.id.id));
   return bytes ? wire::reader(*bytes).varint() : 0;
 }
 
@@ -271,9 +271,9 @@ class view_check final : public rows_check {
       put_shard_place(*tx, read_shard_place(in.now));  // views number their rows by it
       tx->commit();
     }
-    writer_ = std::make_unique<journal_writer>(*scratch_, in.system.contexts.size());
+    writer_ = std::make_unique<journal_writer>(*scratch_, in.system);
     for (const auto& v : in.system.views)
-      if (const derived_ref view{{true, v.index}}; in.phase_of(view) && !in.is_obsolete(view))
+      if (const derived_ref view{v.resource.id}; in.phase_of(view) && !in.is_obsolete(view))
         in.guarded([&] {
           views_.push_back({&v, position_of(in.now, v), std::make_unique<projection>(std::vector{&v}, *scratch_, in.types)});
         });
@@ -324,7 +324,7 @@ class view_check final : public rows_check {
   }
 
   void compare(const view_declaration& view) {
-    const collection_ref where{true, view.index};
+    const auto where = view.resource.id;
     const auto made = scratch_->read();
     const auto of = [&](std::string_view key) { return "The view row " + view.name + "/" + std::to_string(tail_number(key)); };
     const auto differ = [&](std::string_view key, maybe_bytes m, maybe_bytes k) {
@@ -333,7 +333,7 @@ class view_check final : public rows_check {
       if (!same_fields(*view.resource.row, *m, *k)) in_.fault(of(key) + " is not what the journal leads to.");
     };
     in_.report.view_rows += walk_both(in_, *made->open(table::views), *in_.now.open(table::views), collection_prefix(where), differ);
-    for (const auto& key : {row_count_key(where), view_number_key(where.index)})
+    for (const auto& key : {row_count_key(where), view_number_key(where.id)})
       if (read_number(*made, table::meta, key).value_or(0) != read_number(in_.now, table::meta, key).value_or(0))
         in_.fault("The number '" + key + "' of view '" + view.name + "' is not what the journal leads to.");
   }
@@ -351,7 +351,7 @@ class view_check final : public rows_check {
       if (owner.kind == 's' && in_.is_obsolete(finder_of(owner))) ++entries;
       if (owner.kind != 'v') continue;
       ++entries;
-      if (!in_.phase_of({{true, owner.index}}))
+      if (!in_.phase_of({{true, owner.collection}}))
         in_.fault("A finder's index has an entry of a view that the system does not have.");
       else if (const auto* const view = compared(owner); view != nullptr && !made->get(table::index, kept->key()))
         in_.fault(of(*view, kept->key()) + " is in a finder's index where it does not belong.");
@@ -368,7 +368,7 @@ class view_check final : public rows_check {
 
   // The view, if the entries of this finder are compared.
   const view_declaration* compared(const index_owner& owner) const {
-    const auto at = std::ranges::find_if(views_, [&](const auto& v) { return v.declared->index == owner.index && v.made; });
+    const auto at = std::ranges::find_if(views_, [&](const auto& v) { return v.declared->resource.id.id == owner.collection && v.made; });
     return at == views_.end() || in_.is_obsolete(finder_of(owner)) ? nullptr : at->declared;
   }
 
@@ -389,12 +389,12 @@ void name_strange_rows(const verify_scope& in) {
   const auto at = in.now.open(table::state);
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto id = tail_number(at->key());
-    const auto place = static_cast<std::uint16_t>(static_cast<std::uint8_t>(at->key()[0]) << 8U | static_cast<std::uint8_t>(at->key()[1]));
-    const auto context = static_cast<std::uint16_t>(place & 0x7FFFU);
+    const auto stored = collection_of_row(at->key());
+    const auto context = index_of_context(in.types, to_number(stored));
     const auto of = "The state row of " + in.name_of(context, id);
     if (!has_history(in, context, id, at->value()))
       in.fault(of + " has no record in the journal.");
-    else if (place == context && in.now.get(table::state, row_key(archive_of(context), id)))
+    else if (at->key() == row_key({false, stored}, id) && in.now.get(table::state, row_key(archive_of(stored), id)))
       in.fault(of + " is there twice: in its collection and among those that are gone.");
   }
 }
@@ -405,25 +405,43 @@ void name_strange_index_entries(const verify_scope& in) {
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto owner = owner_of(at->key());
     if (owner.kind != 's' || in.is_obsolete(finder_of(owner))) continue;
-    if (owner.index >= in.system.contexts.size() || !in.system.contexts[owner.index].resource) {
+    const auto found = std::ranges::find(in.system.contexts, owner.collection, &context_declaration::id);
+    if (found == in.system.contexts.end() || !found->resource) {
       in.fault("A finder's index has an entry of a context that the system does not have.");
       continue;
     }
-    const auto& context = in.system.contexts[owner.index];
-    const collection_ref here{false, context.index};
+    const auto& context = *found;
+    const auto here = context.resource->id;
     const auto id = tail_number(at->key());
     const auto row = in.now.get(table::state, row_key(here, id));
-    const auto keys = row ? index_keys(here, *context.resource, id, decode_row(*context.state, id, *row).row) : std::vector<std::string>{};
+    const auto keys = row ? index_keys(*context.resource, id, decode_row(*context.state, id, *row).row) : std::vector<std::string>{};
     if (std::find(keys.begin(), keys.end(), at->key()) == keys.end())
       in.fault("A finder's index has an entry of " + in.name_of(context.index, id) + " that its row does not make.");
   }
 }
 
+// Nothing reads the rows, keys and answers of a removed context. They stay until a restore, and are not compared.
+void count_leftovers(const verify_scope& in) {
+  const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
+    const auto at = in.now.open(t);
+    for (bool there = at->seek({}); there; there = at->next())
+      total += static_cast<std::uint64_t>(
+          std::ranges::count_if(in.system.contexts, [id = context_of(*at)](const auto& c) { return c.is_removed && c.id == id; }));
+  };
+  if (std::ranges::none_of(in.system.contexts, &context_declaration::is_removed)) return;
+  count(table::state, in.totals.state_rows, [](const cursor& at) { return collection_of_row(at.key()); });
+  count(table::idempotency, in.totals.idempotency_keys, [](const cursor& at) { return decode_idempotency(at.value()).context; });
+  count(table::index, in.totals.index_entries, [](const cursor& at) {
+    const auto owner = owner_of(at.key());
+    return owner.kind == 'k' ? std::optional(owner.collection) : std::nullopt;
+  });
+}
+
 void check_row_counts(const verify_scope& in) {
   for (const auto& context : in.system.contexts) {
     const auto rows = in.totals.collection_rows[context.index];
-    const auto counted = read_number(in.now, table::meta, row_count_key({false, context.index})).value_or(0);
-    if (counted != rows)
+    const auto counted = read_number(in.now, table::meta, row_count_key({false, context.id})).value_or(0);
+    if (counted != rows && !context.is_removed)
       in.fault("The count of '" + context.name + "' says " + std::to_string(counted) + " rows, the journal leads to " +
                std::to_string(rows) + ".");
   }
@@ -459,6 +477,7 @@ void look_at_builds(verify_scope& in) {
 
 void check_totals(const verify_scope& in) {
   const auto& totals = in.totals;
+  in.guarded([&] { count_leftovers(in); });
   in.guarded([&] { check_row_counts(in); });
   const auto count = [&](table t, std::uint64_t expected, const std::string& what) {
     const auto there = in.now.count(t);

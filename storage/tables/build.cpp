@@ -71,7 +71,7 @@ build_state build::clear(commit_item& item, std::uint32_t size) const {
     return state;
   }
   if (!state.of.finder)
-    for (auto& key : {checkpoint_key(where.index), view_number_key(where.index), row_count_key(where)}) item.meta.emplace_back(key, "");
+    for (auto& key : {checkpoint_key(where.id), view_number_key(where.id), row_count_key(where)}) item.meta.emplace_back(key, "");
   if (state.phase == build_phase::removing) return state.entering(build_phase::complete);
   state = state.entering(build_phase::filling);
   state.total = state.of.finder ? read_number(*now, table::meta, row_count_key(where)).value_or(0) : next_sequence(*now) - 1;
@@ -130,7 +130,7 @@ build_state build::fill_index(commit_item& item, std::uint32_t size) const {
     std::vector<std::string> keys;
     for (const auto id : ids)
       if (const auto row = read_row(tx, *resource.row, where, id))
-        for (auto& key : index_keys(where, resource, id, row->row))
+        for (auto& key : index_keys(resource, id, row->row))
           if (owner_of(key).finder == finder) keys.push_back(std::move(key));
     std::sort(keys.begin(), keys.end());
     for (const auto& key : keys) tx.put(table::index, key, {});

@@ -12,8 +12,8 @@ build_state decode_build_state(std::string_view bytes) {
   wire::reader in(bytes);
   build_state b;
   b.of.collection.view = in.byte() != 0;
-  b.of.collection.index = static_cast<std::uint16_t>(in.varint());
-  if (const auto finder = in.varint(); finder > 0) b.of.finder = static_cast<std::uint8_t>(finder - 1);
+  b.of.collection.id = static_cast<stored_id>(in.varint());
+  if (const auto finder = in.varint(); finder > 0) b.of.finder = static_cast<stored_id>(finder - 1);
   b.name = in.bytes();
   b.fingerprint = in.fixed64();
   b.phase = static_cast<build_phase>(in.byte());
@@ -29,8 +29,8 @@ build_state decode_build_state(std::string_view bytes) {
 }  // namespace
 
 std::string derived_ref::key() const {
-  auto text = std::string(build_states_prefix).append(collection.view ? "v" : "s").append(std::to_string(collection.index));
-  return finder ? text.append("/").append(std::to_string(*finder)) : text;
+  auto text = std::string(build_states_prefix).append(collection.view ? "v" : "s").append(std::to_string(to_number(collection.id)));
+  return finder ? text.append("/").append(std::to_string(to_number(*finder))) : text;
 }
 
 std::string_view build_state::status() const noexcept {
@@ -47,8 +47,8 @@ std::string build_state::progress() const {
 std::string build_state::encode() const {
   wire::writer out;
   out.byte(of.collection.view);
-  out.varint(of.collection.index);
-  out.varint(of.finder ? *of.finder + 1U : 0U);
+  out.varint(to_number(of.collection.id));
+  out.varint(of.finder ? to_number(*of.finder) + 1U : 0U);
   out.bytes(name);
   out.fixed64(fingerprint);
   out.byte(static_cast<std::uint8_t>(phase));

@@ -9,15 +9,15 @@
 #include <string_view>
 #include <vector>
 
-#include "core/stored.hpp"
+#include <crema/declaration.hpp>
 #include "storage/store.hpp"
 
 namespace crema::storage {
 
-/// A view, or the index of one finder, by the numbers that its keys have.
+/// A view, or the index of one finder, by the ids that its keys have.
 struct derived_ref {
-  collection_ref collection;
-  std::optional<std::uint8_t> finder{};  ///< absent: the view itself
+  collection_id collection;
+  std::optional<stored_id> finder{};  ///< absent: the view itself
 
   /// In the table `meta`.
   std::string key() const;

@@ -30,21 +30,21 @@ derived_catalog::derived_catalog(const system_declaration& system) {
     e.complete = {what, std::move(name), checksum(what.key() + '\n' + description, 0) | 1U};  // never 0
     entries_.emplace(what, std::move(e));
   };
-  const auto add_finders = [&](collection_ref where, const std::string& of_view, entry e) {
+  const auto add_finders = [&](const std::string& of_view, entry e) {
     const auto& r = *e.resource;
     for (std::size_t i = 0; i < r.finders.size(); ++i) {
       e.finder = &r.finders[i];
       if (e.finder->sum_of) continue;
-      add({where, static_cast<std::uint8_t>(i)}, r.collection + "/search/" + e.finder->name, of_view + definition_of(*r.row, *e.finder), e);
+      add({r.id, e.finder->id}, r.collection + "/search/" + e.finder->name, of_view + definition_of(*r.row, *e.finder), e);
     }
   };
   for (const auto& c : system.contexts)
-    if (c.resource) add_finders({false, c.index}, {}, {{}, c.index, &*c.resource});
+    if (c.resource) add_finders({}, {{}, c.index, &*c.resource});
   for (const auto& v : system.views) {
     const entry e{{}, v.context, &v.resource, &v};
     const auto description = definition_of(v);
-    add({{true, v.index}}, v.resource.collection, description, e);
-    add_finders({true, v.index}, description, e);
+    add({v.resource.id}, v.resource.collection, description, e);
+    add_finders(description, e);
   }
 }
 
@@ -53,13 +53,13 @@ const derived_catalog::entry* derived_catalog::find(const derived_ref& what) con
   return at == entries_.end() ? nullptr : &at->second;
 }
 
-const derived_catalog::entry* derived_catalog::find(collection_ref from, const finder_declaration* finder) const noexcept {
+const derived_catalog::entry* derived_catalog::find(collection_id from, const finder_declaration* finder) const noexcept {
   for (auto at = entries_.lower_bound({from}); at != entries_.end() && at->first.collection == from; ++at)
     if (at->second.finder == finder) return &at->second;
   return nullptr;
 }
 
-std::uint64_t derived_catalog::fingerprint_of(collection_ref from, const finder_declaration* finder) const noexcept {
+std::uint64_t derived_catalog::fingerprint_of(collection_id from, const finder_declaration* finder) const noexcept {
   const auto* const declared = find(from, finder);
   return declared == nullptr ? 0 : declared->complete.fingerprint;
 }
@@ -74,7 +74,7 @@ std::optional<build_state> derived_catalog::state_of(const snapshot& s, const de
   return state && state->fingerprint == declared->complete.fingerprint ? state : std::nullopt;
 }
 
-std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_ref from, const finder_declaration* finder) const {
+std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_id from, const finder_declaration* finder) const {
   if (finder != nullptr)
     if (auto of_view = refusal(s, from)) return of_view;
   const auto* const declared = find(from, finder);
@@ -100,7 +100,7 @@ void plan_builds(transaction& tx, const system_declaration& system) {
   std::map<derived_ref, build_state> stored, planned;
   for (auto& state : read_build_states(tx)) stored.emplace(state.of, std::move(state));
 
-  const auto finders_differ = [&](collection_ref view) {
+  const auto finders_differ = [&](collection_id view) {
     const auto is_changed = [&](const auto& s) {
       const auto* const declared = catalog.find(s.first);
       return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint);

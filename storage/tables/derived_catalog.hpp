@@ -34,23 +34,23 @@ class derived_catalog {
   /// Null: it is not declared.
   const entry* find(const derived_ref& what) const noexcept;
   /// Of a view, or of a finder and its view together. 0 for a context's collection.
-  std::uint64_t fingerprint_of(collection_ref from, const finder_declaration* finder = nullptr) const noexcept;
+  std::uint64_t fingerprint_of(collection_id from, const finder_declaration* finder = nullptr) const noexcept;
   /// Whether fingerprint_of() can give this one.
   bool has(std::uint64_t fingerprint) const noexcept;
 
   /// The stored state, if it is of this declaration.
   std::optional<build_state> state_of(const snapshot& s, const derived_ref& what) const;
   /// Why the collection, or one of its finders, must not be read from this snapshot. Nothing: it is complete.
-  std::optional<rejection> refusal(const snapshot& s, collection_ref from, const finder_declaration* finder = nullptr) const;
+  std::optional<rejection> refusal(const snapshot& s, collection_id from, const finder_declaration* finder = nullptr) const;
 
  private:
-  const entry* find(collection_ref from, const finder_declaration* finder) const noexcept;
+  const entry* find(collection_id from, const finder_declaration* finder) const noexcept;
 
   std::map<derived_ref, entry> entries_;
 };
 
 /// The finder whose entry this is.
-inline derived_ref finder_of(const index_owner& owner) { return {{owner.kind == 'v', owner.index}, owner.finder}; }
+inline derived_ref finder_of(const index_owner& owner) { return {{owner.kind == 'v', owner.collection}, owner.finder}; }
 
 /// For a read that reaches data, or a node, with another declaration of the view or finder.
 rejection declared_otherwise();

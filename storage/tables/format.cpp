@@ -10,45 +10,18 @@
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-// By field_kind. FROZEN.
-constexpr std::string_view kind_letters = "idbtmylra";
-
-// One line a field: "orderId i", "rewardId i?". Append only: the stored text is a prefix of the present one.
-std::string describe(const record_type& type) {
-  std::string text;
-  for (const auto& f : type.fields) {
-    text.append(f.name).append(" ").append(1, kind_letters[static_cast<std::size_t>(f.kind)]);
-    if (f.nullable) text.append("?");
-    text.append("\n");
-  }
-  return text;
-}
-
-// Refuses a list of fields or finders that would misread what is on disk. True: it is noted as it is.
-bool require_prefix(const snapshot& s, std::string_view key, const std::string& present, const std::string& what, std::string_view of) {
-  const auto stored = s.get(table::schemas, key);
-  if (stored && !present.starts_with(*stored))
-    refuse_format("the " + what + " of '" + std::string(of) + "' are not those that this data was written with: " + what +
-                  " may only be added at the end. Written: " + std::string(*stored) + "Now: " + present);
-  return stored == present;
-}
-
-bool check_type(const snapshot& s, const record_type& type) { return require_prefix(s, type.name, describe(type), "fields", type.name); }
-
-void check_version_and_system(const snapshot& s, const system_declaration& system) {
+void check_version(const snapshot& s) {
   const auto version = read_number(s, table::meta, "format").value_or(0);
-  if (version != format_version)
-    refuse_format("this data has format " + std::to_string(version) + ", this crema reads format " + std::to_string(format_version) +
-                  "; use the crema that wrote it, or begin anew in another --data directory");
-  const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
-  if (written_by != system.name)
-    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name +
-                  "'; name that system, or choose another --data directory");
+  if (version == format_version) return;
+  refuse_format("this data has format " + std::to_string(version) + ", this crema reads format " + std::to_string(format_version) +
+                (version + 1 == format_version ? with_program_name("; convert it with 'crema restore' into a new --data directory")
+                                               : "; use the crema that wrote it, or begin anew in another --data directory"));
 }
 
 // Key and values. FROZEN.
@@ -70,11 +43,6 @@ void put_beginnings(transaction& tx, const system_declaration& system, std::uint
   tx.put(table::meta, "partitions", number_key(partitions));
   tx.put(table::meta, "history", to_hex(number_key(new_history)));
   put_shard_place(tx, in);
-}
-
-void put_types(transaction& tx, const system_declaration& system) {
-  for (const auto* type : system.all_types())
-    if (!check_type(tx, *type)) tx.put(table::schemas, type->name, describe(*type));
 }
 
 }  // namespace
@@ -107,7 +75,7 @@ void prepare_to_restore(store& s, const system_declaration& system, std::uint16_
   const auto tx = s.write();
   put_beginnings(*tx, system, partitions, new_history, in);
   tx->put(table::meta, making_key, making_restored);
-  put_types(*tx, system);
+  note_schema(*tx, system);
   plan_builds(*tx, system);
   tx->commit();
 }
@@ -155,7 +123,8 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
     refuse_format(with_program_name(
         "the views of this data were being made anew, and that was not finished; run 'crema verify --rebuild-views' on it"));
   if (tx->get(table::meta, "format")) {
-    check_version_and_system(*tx, system);
+    check_version(*tx);
+    check_origin(*tx, system);
     const auto stored = read_number(*tx, table::meta, "partitions").value_or(0);
     if (stored != partitions)
       refuse_format("this data was made with node.partitions = " + std::to_string(stored) + ", which cannot change; set it back from " +
@@ -167,16 +136,24 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
   } else {
     put_beginnings(*tx, system, partitions, new_history, in);
   }
-  put_types(*tx, system);
+  note_schema(*tx, system);
   plan_builds(*tx, system);
   tx->commit();
 }
 
 void check_format(const snapshot& s, const system_declaration& system) {
   if (!s.get(table::meta, "format")) refuse_format("there is no crema data here; give the right directory with --data");
-  check_version_and_system(s, system);
+  check_version(s);
+  check_origin(s, system);
+  check_schema(s, system);
+}
+
+void check_origin(const snapshot& s, const system_declaration& system) {
+  const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
+  if (written_by != system.name)
+    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name +
+                  "'; name that system, or choose another --data directory");
   refuse_unfinished_restore(s);
-  for (const auto* type : system.all_types()) (void)check_type(s, *type);
 }
 
 std::uint16_t partitions_of(const store& s) {

@@ -1,4 +1,4 @@
-// What a data directory says of itself: format version, system, partitions, history, and the field lists it was written with.
+// What a data directory says of itself: format version, system, partitions, history, and the declaration it was written with.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace crema::storage {
 
-inline constexpr std::uint64_t format_version = 8;
+inline constexpr std::uint64_t format_version = 9;
 
 /// What takes several commits to make. Noted by the first of them and forgotten by the last, so that half of it is never taken for whole.
 enum class making : std::uint8_t { restored, views };
@@ -21,7 +21,7 @@ void begin_making(store& s, making what);
 void end_making(store& s);
 
 /// Makes a new directory ready, or checks that an existing one was written by this system in this format with these partitions,
-/// and that no field list has lost, moved or changed a field (which would misread what is on disk). New fields and types are
+/// and that the declaration reads them as they were meant (stored_schema.hpp). The declaration is
 /// noted down. Throws storage_error (format) with one sentence that says what differs and what to do.
 /// Throws storage_error too where what is there is being made (format), or lacks what everything begins with (corrupt).
 void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_place in = {});
@@ -31,6 +31,8 @@ void prepare_to_restore(store& s, const system_declaration& system, std::uint16_
 
 /// As `prepare` for an existing directory, without changing it. Views may be being made.
 void check_format(const snapshot& s, const system_declaration& system);
+/// A part of that: the data are of this system, and are not half restored.
+void check_origin(const snapshot& s, const system_declaration& system);
 
 /// Which of how many shards these data are.
 shard_place read_shard_place(const snapshot& s);

@@ -47,9 +47,9 @@ history_list::history_list(const store& s) : by_end_{{std::numeric_limits<std::u
     by_end_.emplace(tail_number(at->key()), at->value());
 }
 
-void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::size_t contexts) {
+void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::span<const stored_id> contexts) {
   for (shard_id from = 0; from < next_sequences.size(); ++from)
-    for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context)
+    for (const auto context : contexts)
       if (const auto next = next_sequences[from]; read_arrivals(tx, from, context).sequence >= next)
         tx.put(table::meta, arrivals_key(from, context), arrivals_value({next - 1, std::numeric_limits<std::uint32_t>::max()}));
 }

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 
+#include <crema/stored_id.hpp>
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -34,6 +35,6 @@ class history_list {
 
 /// A shard drops a message whose id is not above the last one that arrived from its sender. This lowers that mark to the end of each
 /// sender's journal. `next_sequences`: by shard.
-void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::size_t contexts);
+void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::span<const stored_id> contexts);
 
 }  // namespace crema::storage

@@ -1,5 +1,7 @@
 #include "storage/tables/homes.hpp"
 
+#include <algorithm>
+
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
@@ -11,9 +13,8 @@ namespace {
 constexpr std::string_view home_notes_prefix = "home/", home_keys_prefix = "home/key/";
 constexpr std::uint64_t numbers_in_note = 4096;
 
-std::string home_note_key(std::uint16_t context, std::uint64_t id) {
-  return std::string(home_notes_prefix) + std::to_string(context) + "/" + std::to_string(id / numbers_in_note);
-}
+std::string home_notes_of(stored_id context) { return std::string(home_notes_prefix) + std::to_string(to_number(context)) + "/"; }
+std::string home_note_key(stored_id context, std::uint64_t id) { return home_notes_of(context) + std::to_string(id / numbers_in_note); }
 
 std::string home_note_key(std::string_view idempotency_key) { return std::string(home_keys_prefix) + to_hex(idempotency_key); }
 
@@ -32,7 +33,7 @@ std::uint64_t homes::allocated_before(std::uint16_t context) const {
 
 void homes::note_highest_old(const snapshot& now) const {
   for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(allocated_before_.size()); ++context)
-    allocated_before_[context] = read_number(now, table::meta, allocated_before_key(context)).value_or(0) + 1;
+    allocated_before_[context] = read_number(now, table::meta, allocated_before_key(contexts_[context])).value_or(0) + 1;
 }
 
 shard_id homes::of(std::uint16_t context, std::uint64_t id) const {
@@ -40,7 +41,8 @@ shard_id homes::of(std::uint16_t context, std::uint64_t id) const {
   if (!is_old(context, id)) return by_number;
   if (has_learnt_) return learnt_.numbers[context][id] == 0 ? by_number : learnt_.numbers[context][id] - 1U;
   for (shard_id shard = 0; shard < shards_; ++shard)
-    if (has_bit(state_of_(shard).read()->get(table::meta, home_note_key(context, id)).value_or(""), id % numbers_in_note)) return shard;
+    if (has_bit(state_of_(shard).read()->get(table::meta, home_note_key(contexts_[context], id)).value_or(""), id % numbers_in_note))
+      return shard;
   return by_number;
 }
 
@@ -56,38 +58,45 @@ shard_id homes::of_request(std::uint16_t context, const idempotency_key& key) co
   return by_key;
 }
 
-void homes::write(transaction& tx, const old_homes& all, shard_id shard) {
+void homes::write(transaction& tx, const old_homes& all, shard_id shard, const system_declaration& system) {
   for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(all.numbers.size()); ++context) {
     const auto& numbers = all.numbers[context];
-    if (numbers.size() > 1) tx.put(table::meta, allocated_before_key(context), number_key(numbers.size() - 1));
+    if (numbers.size() > 1) tx.put(table::meta, allocated_before_key(system.contexts[context].id), number_key(numbers.size() - 1));
     for (std::uint64_t first = 0; first < numbers.size(); first += numbers_in_note) {
       std::string bits(numbers_in_note / 8, '\0');
       for (std::uint64_t n = 0; n < numbers_in_note && first + n < numbers.size(); ++n)
         if (numbers[first + n] == shard + 1) bits[n / 8] = static_cast<char>(bits[n / 8] | 1 << n % 8);
-      tx.put(table::meta, home_note_key(context, first), bits);
+      tx.put(table::meta, home_note_key(system.contexts[context].id, first), bits);
     }
   }
   for (const auto& [key, home] : all.keys)
     if (home == shard) tx.put(table::meta, home_note_key(key), key);
 }
 
-void homes::copy(const snapshot& from, transaction& to, std::size_t contexts) {
-  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context)
-    if (const auto highest = from.get(table::meta, allocated_before_key(context)))
-      to.put(table::meta, allocated_before_key(context), *highest);
+void homes::copy(const snapshot& from, const type_catalog& of_from, transaction& to, const system_declaration& system) {
   const auto at = from.open(table::meta);
-  for (bool there = at->seek(home_notes_prefix); there && at->key().starts_with(home_notes_prefix); there = at->next())
-    to.put(table::meta, at->key(), at->value());
+  const auto copy_notes = [&](std::string_view prefix, std::string_view new_prefix) {
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+      to.put(table::meta, std::string(new_prefix).append(at->key().substr(prefix.size())), at->value());
+  };
+  for (const auto& c : system.contexts) {
+    const auto old_id = of_from.contexts[c.index];
+    if (const auto highest = from.get(table::meta, allocated_before_key(old_id))) to.put(table::meta, allocated_before_key(c.id), *highest);
+    copy_notes(home_notes_of(old_id), home_notes_of(c.id));
+  }
+  copy_notes(home_keys_prefix, home_keys_prefix);
 }
 
-std::string homes::list_old(const snapshot& now, std::size_t contexts) {
+std::string homes::list_old(const snapshot& now, const system_declaration& system) {
   std::string out;
-  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(contexts); ++context) {
-    const auto highest = read_number(now, table::meta, allocated_before_key(context)).value_or(0);
+  wire::put_varint(out, system.contexts.size());
+  for (const auto& c : system.contexts) {
+    const auto highest = read_number(now, table::meta, allocated_before_key(c.id)).value_or(0);
     std::string bits;
     for (std::uint64_t first = 0; first <= highest; first += numbers_in_note)
-      bits.append(now.get(table::meta, home_note_key(context, first)).value_or(""));
+      bits.append(now.get(table::meta, home_note_key(c.id, first)).value_or(""));
     bits.resize(highest / 8 + 1);
+    wire::put_varint(out, to_number(c.id));
     wire::put_varint(out, highest);
     out.append(bits);
   }
@@ -99,16 +108,19 @@ std::string homes::list_old(const snapshot& now, std::size_t contexts) {
 
 void homes::learn(shard_id first, const std::function<std::string(shard_id)>& listed) {
   old_homes found;
-  found.numbers.resize(allocated_before_.size());
+  found.numbers.assign(contexts_.size(), {0});
   bool has_any = true;
   for (shard_id n = 0; n < shards_ && has_any; ++n) {
     const auto shard = (first + n) % shards_;
     const auto list = listed(shard);
     wire::reader in(list);
     has_any = false;
-    for (auto& of_context : found.numbers) {
+    for (auto left = in.varint(); left > 0; --left) {
+      const auto context = std::ranges::find(contexts_, static_cast<stored_id>(in.varint()));
       const auto highest = in.varint();
       const auto bits = in.take(highest / 8 + 1);
+      if (context == contexts_.end()) continue;  // of a newer version
+      auto& of_context = found.numbers[static_cast<std::size_t>(context - contexts_.begin())];
       has_any = has_any || highest > 0;
       of_context.resize(highest + 1);
       for (std::uint64_t id = 1; id <= highest; ++id)

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include <crema/placement.hpp>
 #include "core/codec.hpp"
 #include "core/stored.hpp"
@@ -33,8 +34,8 @@ class homes {
  public:
   using states = std::function<const store&(shard_id)>;
   /// `state_of`: each shard's state. It may be empty at first.
-  homes(states state_of, shard_id shards, std::size_t contexts)
-      : state_of_(std::move(state_of)), shards_(shards), allocated_before_(contexts) {}
+  homes(states state_of, shard_id shards, const system_declaration& system)
+      : state_of_(std::move(state_of)), shards_(shards), contexts_(system.catalog().contexts), allocated_before_(contexts_.size()) {}
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
@@ -44,14 +45,14 @@ class homes {
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
   /// Writes one shard's notes. FROZEN: docs/formats/tables.md.
-  static void write(transaction& tx, const old_homes& all, shard_id shard);
+  static void write(transaction& tx, const old_homes& all, shard_id shard, const system_declaration& system);
   /// The same, for a restore that leaves everything in its shard.
-  static void copy(const snapshot& from, transaction& to, std::size_t contexts);
+  static void copy(const snapshot& from, const type_catalog& of_from, transaction& to, const system_declaration& system);
 
   /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
   void note_highest_old(const snapshot& now) const;
   /// The old numbers and keys that one shard has. FROZEN: docs/formats/links.md.
-  static std::string list_old(const snapshot& now, std::size_t contexts);
+  static std::string list_old(const snapshot& now, const system_declaration& system);
   /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
   /// a shard. If `first` has no old numbers at all, no other one is asked. One thread. Throws decode_error, and what `listed` throws.
   void learn(shard_id first, const std::function<std::string(shard_id)>& listed);
@@ -62,6 +63,7 @@ class homes {
 
   const states state_of_;
   const shard_id shards_;
+  const std::vector<stored_id> contexts_;                             // by index
   mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
   old_homes learnt_;
   std::atomic<bool> has_learnt_{false};

@@ -71,28 +71,34 @@ void put_index_value(wire::writer& out, const scalar& s) {
 
 void put_owner(wire::writer& out, const index_owner& o) {
   out.byte(o.kind);
-  put_big_endian(out, o.index);
-  out.byte(o.finder);
+  put_big_endian(out, to_number(o.collection));
+  put_big_endian(out, to_number(o.finder));
 }
 
 // The value stands before the owner: what different collections hold of one phone number lies in one page, so that an order
 // touches one page of this table instead of one a finder.
 template <class ValueAt>
-void put_index_values(wire::writer& out, collection_ref c, std::size_t finder, bool range, std::size_t count, ValueAt value_at) {
-  const index_owner owner{c.view ? 'v' : 's', c.index, static_cast<std::uint8_t>(finder)};
+void put_index_values(wire::writer& out, const resource_declaration& resource, const finder_declaration& finder, std::size_t count,
+                      ValueAt value_at) {
+  const index_owner owner{resource.id.view ? 'v' : 's', resource.id.id, finder.id};
+  const bool range = finder.up_to;
   if (range) {
     out.byte(index_by_range);
     put_owner(out, owner);
   }
   for (std::size_t i = 0; i < count; ++i) {
-    const scalar s = value_at(i);
+    scalar s = value_at(i);
+    // A literal is indexed by its id. Only as an upper bound it keeps its position, which then is part of the finder's fingerprint.
+    if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && !(range && i + 1 == finder.fields.size()))
+      if (const auto& f = finder.parameter(*resource.row, i); f.kind == field_kind::literal)
+        s = std::int64_t{to_number(stored_id_of(f, *position))};
     if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
     put_index_value(out, s);
     if (i == 0 && !range) put_owner(out, owner);
   }
 }
 
-constexpr std::size_t owner_length = 4;
+constexpr std::size_t owner_length = 5;
 
 // Bytes of a text in a key, with what ends it: `cut` of it are kept.
 constexpr std::size_t text_length(std::size_t cut) noexcept { return cut + 1 + (cut == index_text_max ? 8 : 0); }
@@ -125,21 +131,28 @@ std::uint16_t read_row_header(wire::reader& in, row_header& header) {
 }
 
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
+std::string meta_key(std::string_view name, stored_id id) { return meta_key(name, to_number(id)); }
+
+std::uint16_t id_of_lane(lane l, const type_catalog& types) { return to_number(types.contexts.at(l.context)); }
 
 }  // namespace
 
 std::string number_key(std::uint64_t n) { return key_from(n); }
-std::string collection_prefix(collection_ref c) { return key_from(c.index); }
-std::string row_key(collection_ref c, std::uint64_t id) { return key_from(c.index, id); }
-std::string lane_prefix(lane l) { return key_from(l.context, l.partition); }
-std::string outbox_key(const outbox_ref& r) { return key_from(r.where.context, r.where.partition, r.id.sequence, r.id.index); }
+std::string collection_prefix(collection_id c) { return key_from(to_number(c.id)); }
+std::string row_key(collection_id c, std::uint64_t id) { return key_from(to_number(c.id), id); }
+std::string lane_prefix(lane l, const type_catalog& types) { return key_from(id_of_lane(l, types), l.partition); }
+std::string outbox_key(const outbox_ref& r, const type_catalog& types) {
+  return key_from(id_of_lane(r.where, types), r.where.partition, r.id.sequence, r.id.index);
+}
 std::string timer_key(std::int64_t due_ms, message_id id) { return key_from(static_cast<std::uint64_t>(due_ms), id.sequence, id.index); }
 
-outbox_ref parse_outbox_key(std::string_view key) {
+outbox_ref parse_outbox_key(std::string_view key, const type_catalog& types) {
   if (key.size() != 16) throw decode_error("an outbox key is not 16 bytes long");
-  return {{read_big_endian<std::uint16_t>(key.substr(0, 2)), read_big_endian<std::uint16_t>(key.substr(2, 2))},
+  return {{index_of_context(types, read_big_endian(key.substr(0, 2))), read_big_endian<std::uint16_t>(key.substr(2, 2))},
           {read_big_endian(key.substr(4, 8)), read_big_endian<std::uint32_t>(key.substr(12, 4))}};
 }
+
+stored_id collection_of_row(std::string_view key) { return static_cast<stored_id>(read_big_endian(key.substr(0, 2)) & 0x7FFFU); }
 
 std::uint64_t tail_number(std::string_view key) {
   if (key.size() < 8) throw decode_error("a key has no number at its end");
@@ -179,15 +192,15 @@ stored_row decode_row(const record_type& type, std::uint64_t id, std::string_vie
   return {id, header.version, decode_fields(type, type_version, in.rest()), header.created};
 }
 
-std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id) {
+std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id) {
   const auto bytes = s.get(table_of(from), row_key(from, id));
   if (!bytes) return std::nullopt;
   return decode_row(type, id, *bytes);
 }
 
-std::string index_prefix(collection_ref c, std::size_t finder, const std::vector<scalar>& arguments, bool range) {
+std::string index_prefix(const resource_declaration& resource, std::size_t finder, const std::vector<scalar>& arguments) {
   wire::writer k;
-  put_index_values(k, c, finder, range, arguments.size(), [&](std::size_t i) { return arguments[i]; });
+  put_index_values(k, resource, resource.finders[finder], arguments.size(), [&](std::size_t i) { return arguments[i]; });
   return k.str();
 }
 
@@ -196,7 +209,7 @@ index_owner owner_of(std::string_view index_key) {
   const auto at = 1 + first_value_length(index_key);
   if (index_key.size() < at + owner_length) throw decode_error("an index key is too short");
   const auto bytes = index_key.substr(at, owner_length);
-  return {bytes[0], read_big_endian<std::uint16_t>(bytes.substr(1, 2)), static_cast<std::uint8_t>(bytes[3])};
+  return {bytes[0], read_big_endian<stored_id>(bytes.substr(1, 2)), read_big_endian<stored_id>(bytes.substr(3, 2))};
 }
 
 std::string_view index_group(std::string_view key) noexcept {
@@ -218,34 +231,31 @@ bool has_index_key(const resource_declaration& resource, std::size_t finder, con
   return row && !f.sum_of && (f.among.empty() || f.finds(resource.row->fields[f.fields.front()].get(row.data())));
 }
 
-void put_index_key(wire::writer& out, collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
-                   const value& row) {
+void put_index_key(wire::writer& out, const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row) {
   const auto& f = resource.finders[finder];
-  put_index_values(out, c, finder, f.up_to, f.fields.size(),
-                   [&](std::size_t i) { return resource.row->fields[f.fields[i]].get(row.data()); });
+  put_index_values(out, resource, f, f.fields.size(), [&](std::size_t i) { return resource.row->fields[f.fields[i]].get(row.data()); });
   put_big_endian(out, id);
 }
 
-std::vector<std::string> inner_index_keys(collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
-                                          const value& row) {
+std::vector<std::string> inner_index_keys(const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row) {
   std::vector<std::string> keys;
   if (!row) return keys;
   for (const auto& arguments : resource.finders[finder].arguments_of(row))
-    keys.push_back(index_prefix(c, finder, arguments, false) + number_key(id));
+    keys.push_back(index_prefix(resource, finder, arguments) + number_key(id));
   std::ranges::sort(keys);
   return keys;
 }
 
-std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row) {
+std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row) {
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < resource.finders.size(); ++i) {
     if (resource.finders[i].looks_inside(*resource.row)) {
-      std::ranges::move(inner_index_keys(c, resource, i, id, row), std::back_inserter(keys));
+      std::ranges::move(inner_index_keys(resource, i, id, row), std::back_inserter(keys));
       continue;
     }
     if (!has_index_key(resource, i, row)) continue;
     wire::writer key;
-    put_index_key(key, c, resource, i, id, row);
+    put_index_key(key, resource, i, id, row);
     keys.push_back(key.str());
   }
   return keys;
@@ -256,25 +266,25 @@ bool index_key_in_sequence(std::string_view key) {
   return key.substr(2, 8) == ordered_key(static_cast<std::int64_t>(tail_number(key)));
 }
 
-std::string unique_key(std::uint16_t context, std::string_view key) {
+std::string unique_key(stored_id context, std::string_view key) {
   wire::writer k;
   k.byte(index_by_text);
   put_index_value(k, key);
-  put_owner(k, {'k', context, 0});
+  put_owner(k, {'k', context, {}});
   return k.str();
 }
 
 std::string_view next_sequence_key() noexcept { return "sequence"; }
-std::string counter_key(std::uint16_t context) { return meta_key("counter", context); }
+std::string counter_key(stored_id context) { return meta_key("counter", context); }
 std::string_view chain_key() noexcept { return "chain"; }
-std::string allocated_before_key(std::uint16_t context) { return meta_key("dealtBefore", context); }
-std::string row_count_key(collection_ref c) { return meta_key(c.view ? "rows/view" : "rows/state", c.index); }
-std::string view_number_key(std::uint16_t view) { return meta_key("viewnumber", view); }
-std::string checkpoint_key(std::uint16_t view) { return meta_key("checkpoint", view); }
+std::string allocated_before_key(stored_id context) { return meta_key("dealtBefore", context); }
+std::string row_count_key(collection_id c) { return meta_key(c.view ? "rows/view" : "rows/state", c.id); }
+std::string view_number_key(stored_id view) { return meta_key("viewnumber", view); }
+std::string checkpoint_key(stored_id view) { return meta_key("checkpoint", view); }
 
-std::string arrivals_key(shard_id from, std::uint16_t context) { return meta_key(meta_key("arrived", from), context); }
+std::string arrivals_key(shard_id from, stored_id context) { return meta_key(meta_key("arrived", from), context); }
 std::string arrivals_value(const message_id& last) { return number_key(last.sequence) + number_key(last.index); }
-message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context) {
+message_id read_arrivals(const snapshot& s, shard_id from, stored_id context) {
   const auto bytes = s.get(table::meta, arrivals_key(from, context));
   if (!bytes) return {};
   return {tail_number(bytes->substr(0, 8)), static_cast<std::uint32_t>(tail_number(*bytes))};
@@ -282,7 +292,7 @@ message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context
 
 std::string books_key() { return "books"; }
 std::string record_ages_key() { return "ages"; }
-std::string stopped_key(std::string_view context) { return "stopped:" + std::string(context); }
+std::string stopped_key(const context_declaration& context) { return "stopped:" + context.stored_name; }
 std::string forgotten_key() { return "idempotency/forgottenUpTo"; }
 bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp at) {
   constexpr std::string_view forgotten_before = "idempotency/forgotten";  // until 2026: a time in ms
@@ -330,12 +340,12 @@ std::string_view name_of(table t) noexcept {
   return static_cast<std::size_t>(t) < table_count ? names[static_cast<std::size_t>(t)] : "unknown";
 }
 
-std::string idempotency_value(std::uint64_t fingerprint, timestamp at, const address& subject, std::string_view row_bytes) {
+std::string idempotency_value(std::uint64_t fingerprint, timestamp at, stored_id context, std::uint64_t id, std::string_view row_bytes) {
   std::string out;
   wire::put_fixed64(out, fingerprint);
   wire::put_varint(out, static_cast<std::uint64_t>(at.ms));
-  wire::put_varint(out, subject.context);
-  wire::put_varint(out, subject.id);
+  wire::put_varint(out, to_number(context));
+  wire::put_varint(out, id);
   out.append(row_bytes);
   return out;
 }
@@ -345,13 +355,13 @@ idempotency_entry decode_idempotency(std::string_view bytes) {
   idempotency_entry e;
   e.fingerprint = in.fixed64();
   e.at.ms = static_cast<std::int64_t>(in.varint());
-  e.context = static_cast<std::uint16_t>(in.varint());
+  e.context = static_cast<stored_id>(in.varint());
   e.id = in.varint();
   e.row_bytes = in.rest();
   return e;
 }
 
-void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created) {
+void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created) {
   append_head(item.changes, table_of(where), !row);
   item.changes.bytes(row_key(where, id));
   if (row) item.changes.delimited([&] { encode_row({0, version, created}, row, item.changes); });
@@ -363,13 +373,11 @@ bool is_found_alike(const resource_declaration& resource, std::size_t finder, co
   return a && b && std::all_of(fields.begin(), fields.end(), stays);
 }
 
-void derive_index(commit_item& item, collection_ref where, const resource_declaration& resource, std::uint64_t id, const value& before,
-                  const value& after) {
+void derive_index(commit_item& item, const resource_declaration& resource, std::uint64_t id, const value& before, const value& after) {
   for (std::size_t finder = 0; finder < resource.finders.size(); ++finder) {
     if (resource.finders[finder].sum_of || is_found_alike(resource, finder, before, after)) continue;
     if (resource.finders[finder].looks_inside(*resource.row)) {
-      const auto old_keys = inner_index_keys(where, resource, finder, id, before),
-                 new_keys = inner_index_keys(where, resource, finder, id, after);
+      const auto old_keys = inner_index_keys(resource, finder, id, before), new_keys = inner_index_keys(resource, finder, id, after);
       for (const auto& key : old_keys)
         if (!std::ranges::binary_search(new_keys, key)) append_change(item.changes, {table::index, key, std::nullopt});
       for (const auto& key : new_keys)
@@ -380,7 +388,7 @@ void derive_index(commit_item& item, collection_ref where, const resource_declar
       const auto& row = erases ? before : after;
       if (!has_index_key(resource, finder, row)) continue;
       append_head(item.changes, table::index, erases);
-      item.changes.delimited([&] { put_index_key(item.changes, where, resource, finder, id, row); });
+      item.changes.delimited([&] { put_index_key(item.changes, resource, finder, id, row); });
       if (!erases) item.changes.bytes({});
     }
   }
@@ -388,8 +396,8 @@ void derive_index(commit_item& item, collection_ref where, const resource_declar
 
 void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version) {
   const auto& context = before.context;
-  const collection_ref here{false, context.index};
-  const auto archive = archive_of(context.index);
+  const collection_id here{false, context.id};
+  const auto archive = archive_of(context.id);
   const bool was_there = before.in_collection();
   const bool is_archived = context.archived && context.archived(after.data());
 
@@ -400,17 +408,18 @@ void derive_rows(commit_item& item, const aggregate_before& before, const value&
   if (was_there == is_archived) item.row_delta.emplace_back(here, is_archived ? -1 : 1);
 
   if (before.version == 0 && !before.key.empty())
-    append_change(item.changes, {table::index, unique_key(context.index, before.key), number_key(before.id)});
-  derive_index(item, here, *context.resource, before.id, was_there ? before.state : none, is_archived ? none : after);
+    append_change(item.changes, {table::index, unique_key(context.id, before.key), number_key(before.id)});
+  derive_index(item, *context.resource, before.id, was_there ? before.state : none, is_archived ? none : after);
 }
 
 void derive_same_row(commit_item& item, const aggregate_before& before) {
-  const auto where = before.archived ? archive_of(before.context.index) : collection_ref{false, before.context.index};
+  const auto where = before.archived ? archive_of(before.context.id) : collection_id{false, before.context.id};
   put_row(item, where, before.id, before.version, before.state, before.created);
 }
 
 void fold(const context_declaration& context, void* state, const std::vector<value>& events) {
   for (const auto& event : events) {
+    if (event.type().is_removed) continue;
     const auto* evolver = context.evolver_of(event.type());
     if (evolver == nullptr) throw std::logic_error("'" + context.name + "' cannot fold " + std::string(event.type().name));
     evolver->evolve(state, event.data());

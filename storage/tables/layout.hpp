@@ -22,19 +22,20 @@ namespace crema::storage {
 
 std::string number_key(std::uint64_t n);
 inline std::string journal_key(std::uint64_t sequence) { return number_key(sequence); }
-std::string row_key(collection_ref c, std::uint64_t id);
+std::string row_key(collection_id c, std::uint64_t id);
 /// Rows of archived aggregates: out of their collection, kept so that a late message finds them.
-inline collection_ref archive_of(std::uint16_t context) noexcept { return {false, static_cast<std::uint16_t>(context | 0x8000U)}; }
-std::string outbox_key(const outbox_ref& r);
+inline collection_id archive_of(stored_id context) noexcept { return {false, static_cast<stored_id>(to_number(context) | 0x8000U)}; }
+std::string outbox_key(const outbox_ref& r, const type_catalog& types);
 std::string timer_key(std::int64_t due_ms, message_id id);
 
-std::string lane_prefix(lane l);
-std::string collection_prefix(collection_ref c);
-outbox_ref parse_outbox_key(std::string_view key);
-std::uint64_t tail_number(std::string_view key);  ///< the last 8 bytes of a key
+std::string lane_prefix(lane l, const type_catalog& types);
+std::string collection_prefix(collection_id c);
+outbox_ref parse_outbox_key(std::string_view key, const type_catalog& types);
+stored_id collection_of_row(std::string_view key);  ///< also of an archived one
+std::uint64_t tail_number(std::string_view key);    ///< the last 8 bytes of a key
 
 /// Where the rows of a collection are kept.
-inline table table_of(collection_ref c) noexcept { return c.view ? table::views : table::state; }
+inline table table_of(collection_id c) noexcept { return c.view ? table::views : table::state; }
 
 struct row_header {
   std::uint64_t sequence = 0;  ///< of the last record that changed it
@@ -47,16 +48,15 @@ std::string encode_row(const row_header& header, const value& row);
 void stamp_row(char* row, std::uint64_t sequence) noexcept;
 row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
-std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_ref from, std::uint64_t id);
+std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id);
 
 /// The part of an index key before the row's number. `arguments` in the order of the finder's fields, possibly fewer.
-/// `range`: the finder is an up_to one, whose keys lie by owner first.
-std::string index_prefix(collection_ref c, std::size_t finder, const std::vector<scalar>& arguments, bool range);
+std::string index_prefix(const resource_declaration& resource, std::size_t finder, const std::vector<scalar>& arguments);
 /// Whose entry a key is.
 struct index_owner {
-  char kind = 's';          ///< 's' a context's collection, 'v' a view, 'k' the key of an aggregate
-  std::uint16_t index = 0;  ///< of the context or view
-  std::uint8_t finder = 0;
+  char kind = 's';         ///< 's' a context's collection, 'v' a view, 'k' the key of an aggregate
+  stored_id collection{};  ///< of the context or view
+  stored_id finder{};
   friend bool operator==(const index_owner&, const index_owner&) = default;
 };
 /// Throws decode_error.
@@ -70,34 +70,32 @@ std::string_view index_groups_begin() noexcept;
 std::string present_mark(const scalar& s);
 /// Whether this finder can find the row, which may be empty. Only then does it have a key. Not for a finder that looks inside.
 bool has_index_key(const resource_declaration& resource, std::size_t finder, const value& row);
-void put_index_key(wire::writer& out, collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
-                   const value& row);
+void put_index_key(wire::writer& out, const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
 /// The row's keys for a finder that looks inside a record or a list, sorted: one for each distinct item. `row` may be empty.
-std::vector<std::string> inner_index_keys(collection_ref c, const resource_declaration& resource, std::size_t finder, std::uint64_t id,
-                                          const value& row);
+std::vector<std::string> inner_index_keys(const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
 /// Of all finders.
-std::vector<std::string> index_keys(collection_ref c, const resource_declaration& resource, std::uint64_t id, const value& row);
+std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row);
 /// The key of a number that is its row's own: such keys come one behind the other, as numbers are allocated.
 bool index_key_in_sequence(std::string_view key);
 /// The unique entry through which a keyed aggregate is found: → number_key(id).
-std::string unique_key(std::uint16_t context, std::string_view key);
+std::string unique_key(stored_id context, std::string_view key);
 
-std::string_view next_sequence_key() noexcept;   ///< the first sequence that no record has yet → number_key
-std::string_view chain_key() noexcept;           ///< where the chain of the journal's records ends → fixed64 sequence, fixed64 checksum
-std::string counter_key(std::uint16_t context);  ///< highest number allocated → number_key
+std::string_view next_sequence_key() noexcept;  ///< the first sequence that no record has yet → number_key
+std::string_view chain_key() noexcept;          ///< where the chain of the journal's records ends → fixed64 sequence, fixed64 checksum
+std::string counter_key(stored_id context);     ///< highest number allocated → number_key
 /// The highest number that was allocated when the data were in another number of shards → number_key.
-std::string allocated_before_key(std::uint16_t context);
-std::string row_count_key(collection_ref c);      ///< rows of a collection → number_key
-std::string view_number_key(std::uint16_t view);  ///< highest row number allocated in a view → number_key
-std::string checkpoint_key(std::uint16_t view);   ///< up to where a view has taken in the journal
+std::string allocated_before_key(stored_id context);
+std::string row_count_key(collection_id c);   ///< rows of a collection → number_key
+std::string view_number_key(stored_id view);  ///< highest row number allocated in a view → number_key
+std::string checkpoint_key(stored_id view);   ///< up to where a view has taken in the journal
 /// The last message that arrived for a context from another shard → its name there.
-std::string arrivals_key(shard_id from, std::uint16_t context);
+std::string arrivals_key(shard_id from, stored_id context);
 std::string arrivals_value(const message_id& last);
-message_id read_arrivals(const snapshot& s, shard_id from, std::uint16_t context);
-std::string books_key();                            ///< what the books had come to, and up to where
-std::string record_ages_key();                      ///< where the journal stood after how much work
-std::string forgotten_key();                        ///< the newest record whose idempotency key was forgotten → number_key
-std::string stopped_key(std::string_view context);  ///< present while an operator has stopped this context
+message_id read_arrivals(const snapshot& s, shard_id from, stored_id context);
+std::string books_key();                                      ///< what the books had come to, and up to where
+std::string record_ages_key();                                ///< where the journal stood after how much work
+std::string forgotten_key();                                  ///< the newest record whose idempotency key was forgotten → number_key
+std::string stopped_key(const context_declaration& context);  ///< present while an operator has stopped this context
 /// What the keys of the event feed's notes begin with. FROZEN.
 inline constexpr std::string_view feed_notes_prefix = "feed/";
 /// Whether an idempotency key that a record brought may have been forgotten.
@@ -106,16 +104,16 @@ bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp a
 /// The smallest key beyond every key that begins with `prefix`.
 std::string after_prefix(std::string prefix);
 
-/// An entry's place, for people: "the row of context 0, number 11, in 'state'". Never what may be a customer's: texts of index keys.
+/// An entry's place, for people: "the row of context 5310, number 11, in 'state'". Never what may be a customer's: texts of index keys.
 std::string describe_entry(table t, std::string_view key);
 
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key);
 
-std::string idempotency_value(std::uint64_t fingerprint, timestamp at, const address& subject, std::string_view row_bytes);
+std::string idempotency_value(std::uint64_t fingerprint, timestamp at, stored_id context, std::uint64_t id, std::string_view row_bytes);
 struct idempotency_entry {
   std::uint64_t fingerprint = 0;
   timestamp at;
-  std::uint16_t context = 0;
+  stored_id context{};
   std::uint64_t id = 0;
   std::string_view row_bytes;
 };
@@ -124,9 +122,9 @@ idempotency_entry decode_idempotency(std::string_view bytes);
 /// What one step changes on disk. A step without a record (a view's progress) is derived data.
 struct commit_item {
   std::shared_ptr<const journal_record> record;  ///< with its sequence
-  std::string body;                              ///< encode_body(*record)
+  std::string body;                              ///< encode_body() of the record
   wire::writer changes;  ///< of rows and index, as a write set; the subject's own row first, without its sequence yet
-  std::vector<std::pair<collection_ref, int>> row_delta;                 ///< rows more or fewer in a collection
+  std::vector<std::pair<collection_id, int>> row_delta;                  ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
   std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value: the key goes
   /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
@@ -156,11 +154,10 @@ void derive_same_row(commit_item& item, const aggregate_before& before);
 void fold(const context_declaration& context, void* state, const std::vector<value>& events);
 
 /// An empty `row` is erased.
-void put_row(commit_item& item, collection_ref where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created = {});
+void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created = {});
 /// Whether both rows are there, and have the same values in the fields of this finder.
 bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
 /// The index entries that go and come with a row's change. Either row may be empty.
-void derive_index(commit_item& item, collection_ref where, const resource_declaration& resource, std::uint64_t id, const value& before,
-                  const value& after);
+void derive_index(commit_item& item, const resource_declaration& resource, std::uint64_t id, const value& before, const value& after);
 
 }  // namespace crema::storage

@@ -57,7 +57,7 @@ shown_records::records shown_records::take_in(const std::shared_ptr<const journa
   return ready;
 }
 
-std::string shown_records::checkpoint() const {
+std::string shown_records::checkpoint(const type_catalog& types) const {
   std::string out;
   wire::put_varint(out, position_);
   wire::put_varint(out, pending_.size());
@@ -66,7 +66,7 @@ std::string shown_records::checkpoint() const {
   std::sort(holds.begin(), holds.end());
   for (const auto& hold : holds) {
     const auto& waiting = pending_.at(hold);
-    out.append(outbox_key(hold));
+    out.append(outbox_key(hold, types));
     wire::put_varint(out, waiting.size());
     for (const auto& r : waiting) wire::put_varint(out, r->sequence);
   }
@@ -80,7 +80,7 @@ void shown_records::resume(std::string_view checkpoint, const snapshot& s, const
   for (auto holds = in.varint(); holds > 0; --holds) {
     std::string key(16, '\0');
     for (auto& c : key) c = static_cast<char>(in.byte());
-    auto& waiting = pending_[parse_outbox_key(key)];
+    auto& waiting = pending_[parse_outbox_key(key, types)];
     for (auto n = in.varint(); n > 0; --n) {
       const auto sequence = in.varint();
       auto stored = read_record(s, sequence, types);
@@ -140,12 +140,17 @@ class projection::overlay final {
 
  private:
   struct entry {
-    collection_ref where;
+    collection_id where;
     std::uint64_t id = 0;
     value row = {};
     std::uint64_t version = 0;
     bool was_there = false;
     timestamp created{};
+  };
+
+  struct asked_finder {
+    index_owner owner;
+    std::size_t position = 0;  // among the finders of its view
   };
 
   struct last_row {
@@ -162,7 +167,7 @@ class projection::overlay final {
   entry& find(const view_declaration& view, std::uint64_t id) {
     const auto [at, fresh] = places_.try_emplace({view.index, id}, rows_.size());
     if (!fresh) return rows_[at->second];
-    auto& e = rows_.emplace_back(entry{{true, view.index}, id});
+    auto& e = rows_.emplace_back(entry{view.resource.id, id});
     auto& used = used_in(view);
     if (used.may_have(id))
       if (const auto bytes = snapshot_->get(table::views, row_key(e.where, id))) {
@@ -177,7 +182,7 @@ class projection::overlay final {
   used_numbers& used_in(const view_declaration& view) {
     const auto [at, fresh] = used_.try_emplace(view.index);
     if (fresh) {
-      const auto prefix = collection_prefix({true, view.index});
+      const auto prefix = collection_prefix(view.resource.id);
       const auto c = snapshot_->open(table::views);
       if (c->seek_before(after_prefix(prefix)) && c->key().starts_with(prefix)) at->second.add_all_up_to(tail_number(c->key()));
     }
@@ -186,13 +191,13 @@ class projection::overlay final {
 
   void put(const view_declaration& view, std::uint64_t id, value row) {
     auto& e = find(view, id);
-    derive_index(item_, e.where, view.resource, id, e.row, row);
-    for (const auto& owner : asked_) {
-      if (owner.index != view.index) continue;
-      if (!is_found_alike(view.resource, owner.finder, e.row, row))
-        if (const auto known = remembered(view, owner.finder, e.row); known != last_rows_.end() && known->second.id == id)
+    derive_index(item_, view.resource, id, e.row, row);
+    for (const auto& asked : asked_) {
+      if (asked.owner.collection != view.resource.id.id) continue;
+      if (!is_found_alike(view.resource, asked.position, e.row, row))
+        if (const auto known = remembered(view, asked.position, e.row); known != last_rows_.end() && known->second.id == id)
           last_rows_.erase(known);
-      if (const auto known = remembered(view, owner.finder, row); known != last_rows_.end() && known->second.id <= id)
+      if (const auto known = remembered(view, asked.position, row); known != last_rows_.end() && known->second.id <= id)
         known->second = {id, row};
     }
     if (!e.row) e.created = creation_time_;
@@ -203,15 +208,15 @@ class projection::overlay final {
     if (view.resource.finders[finder].looks_inside(*view.resource.row) || !has_index_key(view.resource, finder, row))
       return last_rows_.end();
     key_.clear();
-    put_index_key(key_, {true, view.index}, view.resource, finder, 0, row);
+    put_index_key(key_, view.resource, finder, 0, row);
     return last_rows_.find(key_.view().substr(0, key_.size() - sizeof(std::uint64_t)));
   }
 
-  bool is_asked(const index_owner& owner) const { return std::find(asked_.begin(), asked_.end(), owner) != asked_.end(); }
+  bool is_asked(const index_owner& owner) const { return std::ranges::find(asked_, owner, &asked_finder::owner) != asked_.end(); }
 
   // Changed entries are put in order only when a view searches them.
-  void update_index(const index_owner& asked) {
-    if (!is_asked(asked)) {
+  void update_index(const asked_finder& asked) {
+    if (!is_asked(asked.owner)) {
       asked_.push_back(asked);
       forget_index();
     }
@@ -226,9 +231,10 @@ class projection::overlay final {
   }
 
   std::uint64_t next_id(const view_declaration& view) {
-    auto at = numbers_.find(view.index);
+    auto at = numbers_.find(view.resource.id.id);
     if (at == numbers_.end())
-      at = numbers_.emplace(view.index, read_number(*snapshot_, table::meta, view_number_key(view.index)).value_or(0)).first;
+      at = numbers_.emplace(view.resource.id.id, read_number(*snapshot_, table::meta, view_number_key(view.resource.id.id)).value_or(0))
+               .first;
     // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be:
     // steps are shown in the order in which they are confirmed.
     if (keeps_times_) creation_time_.ms = std::max(creation_time_.ms, creation_time_of(view, at->second).ms);
@@ -238,7 +244,7 @@ class projection::overlay final {
   // Not by find(), after which the row would be written again.
   timestamp creation_time_of(const view_declaration& view, std::uint64_t id) const {
     if (const auto at = places_.find({view.index, id}); at != places_.end()) return rows_[at->second].created;
-    const auto bytes = snapshot_->get(table::views, row_key({true, view.index}, id));
+    const auto bytes = snapshot_->get(table::views, row_key(view.resource.id, id));
     return bytes ? decode_row_header(*bytes).created : timestamp{};
   }
 
@@ -246,14 +252,15 @@ class projection::overlay final {
     const auto& finders = view.resource.finders;
     const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
     if (at == finders.end()) throw std::logic_error("view '" + view.name + "' has no finder '" + std::string(finder) + "'");
-    const index_owner owner{'v', view.index, static_cast<std::uint8_t>(at - finders.begin())};
-    auto prefix = index_prefix({true, view.index}, owner.finder, arguments, at->up_to);
+    const asked_finder asked{{'v', view.resource.id.id, at->id}, static_cast<std::size_t>(at - finders.begin())};
+    const auto& owner = asked.owner;
+    auto prefix = index_prefix(view.resource, asked.position, arguments);
     if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second.row;
 
     if (!is_asked(owner))
       if (const auto index = read_build_state(*snapshot_, finder_of(owner)); index && index->phase != build_phase::complete)
         throw finder_unfinished(view);
-    update_index(owner);
+    update_index(asked);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
     const auto found = key.empty() ? last_row{} : last_row{tail_number(key), find(view, tail_number(key)).row};
     // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments,
@@ -290,12 +297,12 @@ class projection::overlay final {
   std::vector<entry> rows_;
   boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, std::size_t> places_;  // in rows_, by view and number
   commit_item item_;                                                                        // with the index entries so far
-  std::vector<index_owner> asked_;                                                          // the finders that last() was asked for
+  std::vector<asked_finder> asked_;                                                         // the finders that last() was asked for
   std::map<std::string, bool> index_;  // their entries in item_, and whether each stays …
   std::size_t indexed_bytes_ = 0;      // … up to here
   last_rows last_rows_;                // what last() found, by index prefix: nothing else writes these views
   wire::writer key_;                   // kept for its memory
-  std::map<std::uint16_t, std::uint64_t> numbers_;
+  std::map<stored_id, std::uint64_t> numbers_;
   std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
 };
 
@@ -329,7 +336,7 @@ void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
 
 // Also of views that are no longer declared.
 bool is_key_of_a_view(std::string_view meta_key) {
-  for (auto key : {checkpoint_key(0), view_number_key(0), row_count_key({true, 0}), derived_ref{{true, 0}}.key()}) {
+  for (auto key : {checkpoint_key({}), view_number_key({}), row_count_key({true}), derived_ref{{true}}.key()}) {
     key.pop_back();  // the view's number
     if (meta_key.starts_with(key)) return true;
   }
@@ -339,7 +346,7 @@ bool is_key_of_a_view(std::string_view meta_key) {
 void mark_complete(store& s, const std::vector<const view_declaration*>& views) {
   const auto tx = s.write();
   for (const auto* const v : views) {
-    const auto state = read_build_state(*tx, {{true, v->index}}).value();
+    const auto state = read_build_state(*tx, {v->resource.id}).value();
     tx->put(table::meta, state.of.key(), state.entering(build_phase::complete).encode());
   }
   tx->commit();
@@ -391,7 +398,7 @@ void project_everything(store& s, const system_declaration& system, const std::f
         more = n == batch;
         done += n;
       }
-      if (auto item = views.take()) journal_writer(s, system.contexts.size()).write({&*item, 1});
+      if (auto item = views.take()) journal_writer(s, system).write({&*item, 1});
       progress(done);
     }
     mark_complete(s, own);
@@ -410,7 +417,8 @@ projection::~projection() = default;
 void projection::add(const std::vector<const view_declaration*>& views) {
   const auto now = store_.read();
   std::map<std::string, std::vector<const view_declaration*>> by_checkpoint;
-  for (const auto* const v : views) by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->index)).value_or(""))].push_back(v);
+  for (const auto* const v : views)
+    by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->resource.id.id)).value_or(""))].push_back(v);
   for (const auto& [checkpoint, group] : by_checkpoint) {
     groups_.emplace_back(group);
     if (!checkpoint.empty()) groups_.back().resume(checkpoint, *now, types_);
@@ -457,8 +465,8 @@ commit_item projection::take_with_checkpoint() {
   changes_->end();
   auto item = changes_->take();
   for (const auto& g : groups_) {
-    const auto checkpoint = g.checkpoint();
-    for (const auto* const v : g.views()) item.meta.emplace_back(checkpoint_key(v->index), checkpoint);
+    const auto checkpoint = g.checkpoint(types_);
+    for (const auto* const v : g.views()) item.meta.emplace_back(checkpoint_key(v->resource.id.id), checkpoint);
   }
   changes_written_ = changes();
   return item;

@@ -52,7 +52,7 @@ class shown_records {
   }
 
   /// The position, and the places of the records that wait: these are read again from the journal. docs/formats/tables.md
-  std::string checkpoint() const;
+  std::string checkpoint(const type_catalog& types) const;
   /// Goes on from there. Throws storage_error or decode_error where it cannot be read.
   void resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types);
   /// Counts how often a record began to wait, or ended that.

@@ -81,7 +81,7 @@ rejection too_many_to_sort(const std::string& what, std::uint64_t sort_rows_max)
 }
 
 // The page of rows that have to be sorted. Nothing: there are more than `sort_rows_max`.
-std::optional<page> sorted_rows(const snapshot& s, const record_type& type, collection_ref from, const key_range& range,
+std::optional<page> sorted_rows(const snapshot& s, const record_type& type, collection_id from, const key_range& range,
                                 const page_request& request, std::uint64_t sort_rows_max) {
   std::vector<std::pair<std::string, std::uint64_t>> all;  // what sorts as the row does, and its number
   walk(s, range, false, [&](const cursor& at) {
@@ -123,7 +123,7 @@ constexpr std::uint32_t spellings_chunk = 5000;  // rows of one snapshot, notes 
 // Views have only what aggregates had.
 void gather_spellings(const store& s, const context_declaration& c, const text_formats& formats, std::set<std::string>& keys) {
   for (page_request next{.limit = spellings_chunk, .sort = {{{}, false}}};;) {
-    const auto found = list_rows(*s.read(), *c.resource, {false, c.index}, next, 0);
+    const auto found = list_rows(*s.read(), *c.resource, next, 0);
     if (found->rows.empty()) return;
     next.after = found->rows.back().id;
     for (const auto& r : found->rows)
@@ -145,7 +145,7 @@ std::set<std::string> spellings_of(const snapshot& s, const text_formats& format
 }
 
 // 0: the aggregate never recorded anything.
-std::uint64_t newest_record(const snapshot& s, std::uint16_t context, std::uint64_t id) {
+std::uint64_t newest_record(const snapshot& s, stored_id context, std::uint64_t id) {
   auto row = s.get(table::state, row_key({false, context}, id));
   if (!row) row = s.get(table::state, row_key(archive_of(context), id));
   return row ? decode_row_header(*row).sequence : 0;
@@ -210,7 +210,8 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
 
 // Fills the page from one aggregate's own records. False: the page is full, or the limit came first.
 bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
-  page.trail = query.trail ? query.trail : std::make_shared<history_trail>(history_trail{newest_record(s, *query.context, *query.id)});
+  page.trail = query.trail ? query.trail
+                           : std::make_shared<history_trail>(history_trail{newest_record(s, types.contexts[*query.context], *query.id)});
   std::uint32_t left = query.scan_limit;
   if (!mark_history(s, types, query.from, *page.trail, left)) return false;
   std::uint64_t seen = 0;
@@ -240,8 +241,8 @@ bool read_stream(const snapshot& s, const type_catalog& types, const event_query
 
 }  // namespace
 
-result<page> list_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const page_request& request,
-                       std::uint64_t sort_rows_max) {
+result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max) {
+  const auto from = resource.id;
   const key_range range{table_of(from), row_key(from, request.after + 1), after_prefix(collection_prefix(from)), true};
   page p;
   p.total = read_number(s, table::meta, row_count_key(from)).value_or(0);
@@ -262,13 +263,14 @@ result<page> list_rows(const snapshot& s, const resource_declaration& resource, 
   return p;
 }
 
-result<page> find_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const finder_declaration& finder,
+result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max) {
+  const auto from = resource.id;
   const auto which = static_cast<std::size_t>(&finder - resource.finders.data());
-  const auto bound = index_prefix(from, which, arguments, finder.up_to);
+  const auto bound = index_prefix(resource, which, arguments);
   key_range range{table::index, bound, after_prefix(bound), !finder.up_to};
   if (finder.up_to) {
-    range.first = index_prefix(from, which, {arguments.begin(), arguments.end() - 1}, true);
+    range.first = index_prefix(resource, which, {arguments.begin(), arguments.end() - 1});
     range.first += present_mark(arguments.back());
   } else if (request.after > 0) {
     range.first += number_key(request.after + 1);
@@ -308,10 +310,10 @@ std::size_t note_spellings(store& s, const system_declaration& system) {
   return keys.size();
 }
 
-result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource, collection_ref from,
+result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource,
                                   const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
                                   std::uint64_t sort_rows_max) {
-  const auto find = [&](const page_request& wanted) { return find_rows(s, resource, from, finder, arguments, wanted, sort_rows_max); };
+  const auto find = [&](const page_request& wanted) { return find_rows(s, resource, finder, arguments, wanted, sort_rows_max); };
   std::size_t at = 0;
   while (at < finder.fields.size() && finder.parameter(*resource.row, at).format != text_format::phone_number) ++at;
   if (at == finder.fields.size() || finder.up_to || formats.country.empty()) return find(request);
@@ -341,7 +343,7 @@ result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats
 
 bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                   const std::function<bool(journal_record)>& visit) {
-  const auto newest = newest_record(s, context, id);
+  const auto newest = newest_record(s, types.contexts[context], id);
   walk_back(s, types, newest, visit);
   return newest != 0;
 }

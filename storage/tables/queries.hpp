@@ -18,12 +18,11 @@
 namespace crema::storage {
 
 /// Sorting looks at every row: more than `sort_rows_max` are refused (invalid, naming the limit).
-result<page> list_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const page_request& request,
-                       std::uint64_t sort_rows_max);
+result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max);
 
 /// Rows that match, the oldest first; those of a finder with an upper bound, in the order of what it bounds. The total is
 /// counted, which takes a step of a cursor a match. Sorting as above.
-result<page> find_rows(const snapshot& s, const resource_declaration& resource, collection_ref from, const finder_declaration& finder,
+result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max);
 
 // Phone numbers that were stored before they had one spelling. They are noted once, so that a finder finds a customer's rows however
@@ -37,7 +36,7 @@ std::optional<std::string> country_of(const snapshot& s);
 std::size_t note_spellings(store& s, const system_declaration& system);
 
 /// As find_rows, for all spellings of the arguments together.
-result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource, collection_ref from,
+result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource,
                                   const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
                                   std::uint64_t sort_rows_max);
 

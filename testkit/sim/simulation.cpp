@@ -184,9 +184,10 @@ class seeded_run {
     site_->check(out_.found);
   }
   std::uint64_t hash_of(const final_state& end) const {
+    const auto types = end.system.catalog();
     auto hash = XXH3_64bits(people_.transcript().data(), people_.transcript().size());
     for (const auto& r : end.journal) {
-      const auto body = storage::encode_body(r);
+      const auto body = storage::encode_body(r, types);
       hash = XXH3_64bits_withSeed(body.data(), body.size(), hash ^ r.sequence);
     }
     return hash;

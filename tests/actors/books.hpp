@@ -36,7 +36,7 @@ inline std::map<std::pair<std::uint16_t, std::uint64_t>, std::string> view_rows_
   page_request every;
   every.limit = 100000;
   for (const auto& v : system.views) {
-    const auto page = storage::list_rows(*s.read(), v.resource, {true, v.index}, every, 100000);
+    const auto page = storage::list_rows(*s.read(), v.resource, every, 100000);
     for (const auto& r : page->rows) encode_fields(r.row.type(), r.row.data(), all[{v.index, r.id}]);
   }
   return all;

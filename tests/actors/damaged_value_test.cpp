@@ -64,7 +64,7 @@ TEST_CASE("damaged value: given a state row that cannot be read, then requests t
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
   n.fall_asleep();
-  n.spoilt->damage(table::state, storage::row_key({false, accounts}, damaged));
+  n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("account")}, damaged));
   const auto events = n.event_names().size();
   CHECK(n.refusal_of(n.send("account", damaged, deposit{1, "lost"})) == rejection_kind::failed);
   CHECK(n.event_names().size() == events);
@@ -80,7 +80,7 @@ TEST_CASE("damaged value: given a message to an aggregate whose row cannot be re
   node_on_damage n;
   const auto id = n.opened();
   n.fall_asleep();
-  n.spoilt->damage(table::state, storage::row_key({false, shadows}, id));
+  n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("shadow")}, id));
   CHECK_FALSE(n.ask("account", id, deposit{1, "told"}).refused);
   n.advance(milliseconds(3000));
   const auto letters = n.node().inspect("deadletters");
@@ -95,7 +95,7 @@ TEST_CASE("damaged value: given an index that cannot tell who has a key, then no
   const auto id = n.opened();
   CHECK_FALSE(n.ask("account", id, transfer{5, "first", "books"}).refused);
   n.fall_asleep();
-  n.spoilt->damage(table::index, storage::unique_key(ledgers, "books"));
+  n.spoilt->damage(table::index, storage::unique_key(stored_id_of("ledger"), "books"));
   CHECK(n.refusal_of(n.send("account", id, transfer{5, "second", "books"})) == rejection_kind::failed);
   CHECK_FALSE(n.ask("account", id, transfer{5, "third", "other books"}).refused);
   CHECK(n.failed_with.empty());
@@ -130,7 +130,7 @@ TEST_CASE("damaged value: given an idempotency key that cannot be read, then the
 TEST_CASE("damaged value: given a view row that cannot be read, then the other rows go on") {
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
-  n.spoilt->damage(table::views, storage::row_key({true, statements}, damaged));
+  n.spoilt->damage(table::views, storage::row_key({true, stored_id_of("statement")}, damaged));
   CHECK_FALSE(n.ask("account", damaged, deposit{1, "a"}).refused);
   CHECK_FALSE(n.ask("account", sound, deposit{1, "b"}).refused);
   n.advance(milliseconds(5000));
@@ -170,7 +170,7 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
   order_of("010");
   n.crash();  // so that the projector does not remember the row
   n.run_until_idle();
-  spoilt->damage(table::views, storage::row_key({true, sale_pages}, 1));
+  spoilt->damage(table::views, storage::row_key({true, stored_id_of("salePage")}, 1));
   order_of("010");  // its page is made with a sale of a partner, which others confirm
   order_of("020");
   CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 2)->phone_number == "020");
@@ -189,7 +189,7 @@ TEST_CASE("cached states: as many aggregates as runtime.cachedMax says come back
     for (std::uint64_t id = 1; id <= 3; ++id) n.ask("account", id, deposit{1, tag});
   CHECK(n.row<account>("account", 1)->tags == "open,a,b,c,");
   n.ask("account", {}, deposit{1, "takes the last one's place"});
-  disk->damage(table::state, storage::row_key({false, accounts}, 1));
+  disk->damage(table::state, storage::row_key({false, stored_id_of("account")}, 1));
   const auto again = n.send("account", 1, deposit{1, "d"});
   n.run_until_idle();
   CHECK((again->answers == 1 && !again->answer->refused) == (s.cached_max >= 3));

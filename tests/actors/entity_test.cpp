@@ -379,8 +379,9 @@ TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they
   const auto put = n.disk()->write();
   for (std::uint64_t k = 0; k < came + young; ++k) {
     const timestamp at{n.clock().wall().ms - (k < came ? 25 : 1) * 3'600'000};
-    put->put(storage::table::idempotency, storage::number_key(k * 0x9E3779B97F4A7C15) + storage::number_key(k),
-             storage::idempotency_value(1, at, {0, 1, {}}, storage::encode_row({k < came ? 1U : 2U, 1}, value::of(account{}))));
+    put->put(
+        storage::table::idempotency, storage::number_key(k * 0x9E3779B97F4A7C15) + storage::number_key(k),
+        storage::idempotency_value(1, at, stored_id_of("account"), 1, storage::encode_row({k < came ? 1U : 2U, 1}, value::of(account{}))));
   }
   std::string ages;  // nodes have worked for longer than a day since the first record
   for (const std::uint64_t number : {0U, 2U, 25U * 3'600'000}) wire::put_varint(ages, number);

@@ -30,15 +30,15 @@ struct disk {
     m.to = {r.where.context, 7, {}};
     m.payload = value::of(note{static_cast<std::int64_t>(r.id.sequence), "x"});
     std::string bytes(1, '\0');
-    storage::encode_message(m, bytes);
+    storage::encode_message(m, bytes, types);
     put(r, bytes);
   }
   void put_hold(outbox_ref r) {
-    put(r, std::string(1, '\1') + storage::encode_hold({{r.where.context, 7, {}}, {}, {}, value::of(note{1, "undo"}), {}}));
+    put(r, std::string(1, '\1') + storage::encode_hold({{r.where.context, 7, {}}, {}, {}, value::of(note{1, "undo"}), {}}, types));
   }
   void put(outbox_ref r, const std::string& bytes) {
     const auto t = store->write();
-    t->put(storage::table::outbox, storage::outbox_key(r), bytes);
+    t->put(storage::table::outbox, storage::outbox_key(r, types), bytes);
     t->commit();
   }
   std::vector<std::uint64_t> read(inbox& in, std::size_t limit = 100) {

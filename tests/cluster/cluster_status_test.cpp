@@ -61,9 +61,6 @@ TEST_CASE("it says whose disk has no room, also to nodes that know of that from 
   v.reports["n3"].has_room = false;
   v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
   CHECK(problems(v) == strings{"n3 has no room for changes on its disk, and leads only where no other node can. Make room on it."});
-  auto older = encode(healthy());
-  older.pop_back();
-  CHECK(decode<node_report>(older).has_room);
 }
 
 TEST_CASE("one node of five may be lost without a word about the next") {

@@ -387,7 +387,12 @@ TEST_CASE("command desk: given bytes that are no command of this system, then th
   (void)all.order(*all.n2);
   const auto good = all.under_way.front().message;
   all.under_way.clear();
-  for (std::size_t cut = 0; cut < good.size(); ++cut) CHECK_THROWS_AS(all.n1->receive("n2", good.substr(0, cut)), decode_error);
+  for (std::size_t cut = 0; cut < good.size(); ++cut) try {
+      all.n1->receive("n2", good.substr(0, cut));
+      CHECK(std::get<forwarded_answer>(decode_forwarded(all.under_way.back().message, {})).answer.refused);
+      all.under_way.pop_back();
+    } catch (const decode_error&) {}
+  CHECK(node->asked.empty());
   for (std::size_t at = 0; at < good.size(); ++at) {
     auto spoilt = good;
     spoilt[at] = static_cast<char>(spoilt[at] ^ 0x41);

@@ -69,7 +69,8 @@ struct three_readers {
     tx->commit();
   }
   void put_cup(const std::string& at, std::uint64_t id, std::int64_t size) {
-    put(at, table::state, storage::row_key({}, id), storage::encode_row({1, 1}, value::of(fake::cup{"ann", size, {}})));
+    put(at, table::state, storage::row_key({false, stored_id_of("cup")}, id),
+        storage::encode_row({1, 1}, value::of(fake::cup{"ann", size, {}})));
   }
   /// What comes of fetching a cup, as soon as something does.
   std::shared_ptr<std::string> fetch(std::uint64_t id) {
@@ -219,7 +220,7 @@ TEST_CASE("shard reader: given any steps, a cursor over there does what one here
 TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made") {
   three_readers t;
   for (std::uint64_t id = 1; id <= 10; ++id) t.put_cup("leader", id, static_cast<std::int64_t>(id % 4));
-  t.put("leader", table::meta, storage::row_count_key({}), storage::number_key(10));
+  t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(10));
   const page_query largest_first{{}, {1, 3, {{1, true}}}};
   const auto found = t.asker().ask_for(largest_first);
   REQUIRE(found);
@@ -227,7 +228,7 @@ TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made
   std::vector<std::uint64_t> ids;
   for (const auto& row : found->rows) ids.push_back(row.id);
   CHECK(ids == std::vector<std::uint64_t>{7, 2, 6});
-  t.put("leader", table::meta, storage::row_count_key({}), storage::number_key(11));
+  t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(11));
   CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
 }
 

@@ -144,7 +144,8 @@ TEST_CASE("sharded door: a command goes to its number's shard, and one key of wh
 
 TEST_CASE("sharded door: while it does not know where old numbers live, it reads no shard that is elsewhere to find out") {
   three t;
-  const storage::homes homes([](shard_id) -> const storage::store& { throw std::logic_error("a shard was read"); }, 3, 1);
+  const storage::homes homes([](shard_id) -> const storage::store& { throw std::logic_error("a shard was read"); }, 3,
+                             t.shards[0].system());
   sharded_door whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &homes}};
   t.shards[1].is_elsewhere = true;
   std::optional<rejection> refused;

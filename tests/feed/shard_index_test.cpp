@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "tests/feed/listed_source.hpp"
 #include "testkit/chance.hpp"
 #include "testkit/seeds.hpp"
+#include "tests/feed/listed_source.hpp"
 
 namespace crema::shard_index_test {
 
@@ -15,6 +15,7 @@ using testing::chance;
 using testing::listed_source;
 
 constexpr std::uint32_t contexts = 3, shard = 1, shards = 3, stride = 10;
+const std::vector ids{stored_id{300}, stored_id{100}, stored_id{200}};
 using positions_and_times = std::vector<std::pair<std::uint64_t, std::int64_t>>;
 
 // With gaps, records without events, a context that seldom has one, and a clock that also goes back.
@@ -74,7 +75,7 @@ TEST_CASE("index: an offset is the same event from wherever it is read, over res
     listed_source source;
     std::optional<shard_index> index;
     for (int round = 0; round < 10; ++round) {
-      if (!index || dice.one_in(3)) index.emplace(source, contexts, shard, shards, stride);
+      if (!index || dice.one_in(3)) index.emplace(source, ids, shard, shards, stride);
       grow(source, dice, 1 + dice.below(100));
       while (!index->count()) {}
       dice.one_in(4) ? source.begin_term(dice.below(3)) : source.commit();
@@ -87,21 +88,23 @@ TEST_CASE("index: a start and a read look at one stride, however long the journa
   chance dice(1);
   listed_source source;
   grow(source, dice, 2005);
-  for (shard_index first(source, contexts, shard, shards, stride); !first.count();) {}
+  for (shard_index first(source, ids, shard, shards, stride); !first.count();) {}
   source.commit();
   source.visited = 0;
-  shard_index index(source, contexts + 1, shard, shards, stride);  // a context was added meanwhile
+  for (auto& r : source.records) r.context = r.context == 2 ? 0 : static_cast<std::uint16_t>(r.context + 2);
+  shard_index index(source, {ids[2], stored_id{7}, ids[0], ids[1]}, shard, shards, stride);  // the declaration has changed
   CHECK(index.count());
   CHECK(std::exchange(source.visited, 0) == 5);
-  partition_read seldom{{2, 0, 1}, 30, [](const partition_event&) { return false; }};
+  partition_read seldom{{0, 0, 1}, 30, [](const partition_event&) { return false; }};
   index.read({&seldom, 1});
   CHECK(seldom.next == 31);
+  CHECK(index.end_of(seldom.of) == expected_of(source, seldom.of).size());
   CHECK(source.visited <= stride);
 }
 
 TEST_CASE("index: a reader that keeps up gets what was counted without a second look at the journal, unless that is too large") {
   listed_source source;
-  shard_index index(source, contexts, shard, shards, stride);
+  shard_index index(source, ids, shard, shards, stride);
   partition_read all{{}, 0, [](const partition_event&) { return true; }};
   for (const std::size_t bytes : {10U, 200'000U, 200'000U, 200'000U, 10U, 10U, 10U, 600'000U, 2'000'000U, 10U}) {
     CAPTURE(bytes, all.next);

@@ -33,29 +33,29 @@ void twice(std::string_view bytes, Through through) {
 }
 
 void read_body(std::string_view bytes) {
-  twice(bytes, [](std::string_view b) { return storage::encode_body(storage::decode_body(7, 1, b, types())); });
+  twice(bytes, [](std::string_view b) { return storage::encode_body(storage::decode_body(7, 1, b, types()), types()); });
 }
 
 void read_message(std::string_view bytes) {
   twice(bytes, [](std::string_view b) {
     wire::reader in(b);
     std::string out;
-    storage::encode_message(storage::decode_message(in, types()), out);
+    storage::encode_message(storage::decode_message(in, types()), out, types());
     return out;
   });
 }
 
 void read_hold(std::string_view bytes) {
-  twice(bytes, [](std::string_view b) { return storage::encode_hold(storage::decode_hold(b, types())); });
+  twice(bytes, [](std::string_view b) { return storage::encode_hold(storage::decode_hold(b, types()), types()); });
 }
 
 void read_dead_letter(std::string_view bytes) {
-  twice(bytes, [](std::string_view b) { return storage::encode_dead_letter(storage::decode_dead_letter(b, types())); });
+  twice(bytes, [](std::string_view b) { return storage::encode_dead_letter(storage::decode_dead_letter(b, types()), types()); });
 }
 
 void read_row(std::string_view bytes) {
   (void)storage::decode_row_header(bytes);
-  for (const auto& [name, type] : types()) (void)storage::decode_row(*type, 1, bytes);
+  for (const auto& [name, type] : types().by_stored_name) (void)storage::decode_row(*type, 1, bytes);
 }
 
 void read_idempotency(std::string_view bytes) { (void)storage::decode_idempotency(bytes); }
@@ -63,7 +63,7 @@ void read_idempotency(std::string_view bytes) { (void)storage::decode_idempotenc
 void read_keys(std::string_view bytes) {
   (void)storage::owner_of(bytes);
   (void)storage::tail_number(bytes);
-  (void)storage::parse_outbox_key(bytes);
+  (void)storage::parse_outbox_key(bytes, types());
 }
 
 void read_block(std::string_view bytes) {

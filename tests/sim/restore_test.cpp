@@ -55,7 +55,7 @@ class running_system {
  public:
   running_system(const story& s, actors::runtime_settings settings, disks data, milliseconds age, bool learns_homes)
       : disks_(std::move(data)),
-        homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare().contexts.size()) {
+        homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
     std::vector<shard_door*> doors;
     for (shard_id shard = 0; shard < count(); ++shard) {
       settings.place = {shard, count()};
@@ -66,8 +66,7 @@ class running_system {
       n.start();
       doors.push_back(&n.node());
     }
-    if (learns_homes)
-      homes_.learn(0, [&](shard_id shard) { return storage::homes::list_old(*disks_[shard]->read(), system().contexts.size()); });
+    if (learns_homes) homes_.learn(0, [&](shard_id shard) { return storage::homes::list_old(*disks_[shard]->read(), system()); });
     if (count() > 1) sharded_.emplace(cluster::sharded_door::parts{doors, settings.sort_rows_max, settings.seed, &homes_});
     transport_.emplace(door(), nodes_.front().clock(), settings.seed);
     for (const auto& c : system().contexts) {
@@ -213,8 +212,9 @@ class running_system {
     for (const auto& c : system().contexts)
       if (c.resource) of({false, c.index}, *c.resource, c.key_of != nullptr);
     for (const auto& v : system().views)
-      if (std::ranges::none_of(
-              disks_, [&](const auto& d) { return d->read()->get(storage::table::meta, storage::view_number_key(v.index)).has_value(); }))
+      if (std::ranges::none_of(disks_, [&](const auto& d) {
+            return d->read()->get(storage::table::meta, storage::view_number_key(v.resource.id.id)).has_value();
+          }))
         of({true, v.index}, v.resource, false);
   }
 

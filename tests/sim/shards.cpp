@@ -13,12 +13,12 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/chance.hpp"
 #include "testkit/sim/canary.hpp"
 #include "testkit/sim/checks.hpp"
-#include "tests/sim/shard_nodes.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
-#include "testkit/chance.hpp"
 #include "testkit/virtual_node.hpp"
+#include "tests/sim/shard_nodes.hpp"
 
 namespace crema::sim {
 
@@ -141,10 +141,10 @@ class world {
   void begin(std::vector<std::unique_ptr<storage::store>> disks) {
     const auto shards = static_cast<shard_id>(disks.size());
     const auto state_of = [this](shard_id s) -> const storage::store& { return *machines_[s].disk; };
-    homes_ = std::make_unique<storage::homes>(state_of, shards, people_who_call().contexts.size());
+    homes_ = std::make_unique<storage::homes>(state_of, shards, people_who_call());
     if (plan_.nodes > 1) {
       // A shard without a leader cannot be asked.
-      homes_->learn(0, [&](shard_id s) { return storage::homes::list_old(*disks[s]->read(), people_who_call().contexts.size()); });
+      homes_->learn(0, [&](shard_id s) { return storage::homes::list_old(*disks[s]->read(), people_who_call()); });
       nodes_ = make_shard_nodes({random_.below(~std::uint64_t{0}), shards, plan_.nodes, plan_.broken}, disks, out_);
     }
     for (shard_id shard = 0; shard < shards; ++shard) {
@@ -277,7 +277,8 @@ class world {
   }
   void forget_arrivals(machine& m) {
     const auto t = m.disk->write();
-    for (shard_id from = 0; from < machines_.size(); ++from) t->erase(storage::table::meta, storage::arrivals_key(from, 0));
+    for (shard_id from = 0; from < machines_.size(); ++from)
+      t->erase(storage::table::meta, storage::arrivals_key(from, stored_id_of("person")));
     t->commit();
   }
 

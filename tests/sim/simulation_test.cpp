@@ -89,8 +89,8 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
 TEST_CASE("simulation: given a state row is changed behind its journal, then the fold and verify notice") {
   const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
     change(disk, [](storage::transaction& t) {
-      const auto key = storage::row_key({false, 0}, 1);
-      std::string other(*t.get(storage::table::state, storage::row_key({false, 0}, 2)));
+      const auto key = storage::row_key({false, stored_id_of("order")}, 1);
+      std::string other(*t.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, 2)));
       t.put(storage::table::state, key, other);
     });
   });
@@ -100,7 +100,7 @@ TEST_CASE("simulation: given a state row is changed behind its journal, then the
 
 TEST_CASE("simulation: given a view row is gone, then the story and verify notice") {
   const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
-    change(disk, [](storage::transaction& t) { t.erase(storage::table::views, storage::row_key({true, 0}, 1)); });
+    change(disk, [](storage::transaction& t) { t.erase(storage::table::views, storage::row_key({true, stored_id_of("mypage")}, 1)); });
   });
   CHECK(mentions(found, "order 1 lacks its payment, its drink or a page"));
   CHECK(mentions(found, "verify: The view row mypage/1 is missing"));
@@ -109,7 +109,8 @@ TEST_CASE("simulation: given a view row is gone, then the story and verify notic
 TEST_CASE("simulation: given a message stays in the outbox, then verify notices") {
   const auto found = found_after(story_of("hotel"), [](storage::store& disk) {
     change(disk, [](storage::transaction& t) {
-      t.put(storage::table::outbox, storage::outbox_key({{1, 0}, {3, 1}}), std::string(1, '\0'));
+      t.put(storage::table::outbox, storage::outbox_key({{1, 0}, {3, 1}}, {{}, {stored_id_of("order"), stored_id_of("payment")}}),
+            std::string(1, '\0'));
     });
   });
   CHECK(mentions(found, "verify: The outbox holds message 3-1"));

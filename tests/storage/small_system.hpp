@@ -130,6 +130,14 @@ inline const system_declaration& the_system() {
   return s;
 }
 
+inline const type_catalog& the_types() {
+  static const auto types = the_system().catalog();
+  return types;
+}
+inline stored_id id_of(std::uint16_t context) { return the_system().contexts[context].id; }
+inline collection_id of_context(std::uint16_t context) { return {false, id_of(context)}; }
+inline collection_id of_view(std::uint16_t view) { return the_system().views[view].resource.id; }
+
 inline constexpr std::uint64_t the_history = 0x0123456789abcdef;
 
 /// Writes records as entities do, one transaction a flush.
@@ -137,7 +145,7 @@ class hand {
  public:
   explicit hand(store& s) : store_(s) {
     prepare(s, the_system(), partitions, the_history);
-    log_.emplace(s, the_system().contexts.size());
+    log_.emplace(s, the_system());
   }
 
   static journal_record step(std::uint16_t context, std::uint64_t id, std::vector<value> events, const std::string& key = {}) {
@@ -170,7 +178,7 @@ class hand {
     } else if (r.idempotency) {
       derive_same_row(item, before);
     }
-    item.body = encode_body(r);
+    item.body = encode_body(r, the_types());
     r.sequence = next_;
     next_ += r.width();
     if (!r.events.empty() || r.idempotency) a.last = r.sequence;

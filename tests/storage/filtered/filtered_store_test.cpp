@@ -24,7 +24,18 @@ namespace {
 
 constexpr std::size_t bytes = 65536;
 
-std::string key_of(std::uint64_t n) { return unique_key(2, "customer " + std::to_string(n)); }
+struct indexed_row : row<"indexed_row"> {
+  std::string first, second;
+  static field_list fields() { return {field<&indexed_row::first>("first"), field<&indexed_row::second>("second")}; }
+};
+
+std::string prefix_of(collection_ref c, std::uint16_t finder, const std::vector<scalar>& arguments, bool up_to = false) {
+  resource_declaration r{.row = &type_of<indexed_row>(), .id = {c.view, stored_id{c.index}}};
+  r.finders.push_back({.fields = {0, 1}, .up_to = up_to, .id = stored_id{finder}});
+  return storage::index_prefix(r, 0, arguments);
+}
+
+std::string key_of(std::uint64_t n) { return unique_key(stored_id{2}, "customer " + std::to_string(n)); }
 
 void put(store& s, const std::vector<std::string>& keys) {
   const auto tx = s.write();
@@ -178,7 +189,7 @@ TEST_CASE("index group: a prefix that has one has that of every key that begins 
 }
 
 TEST_CASE("index group: keys of one text and owner share it, another text, collection, finder or kind has another, numbers have none") {
-  const auto prefix = [](collection_ref c, std::size_t finder, std::string_view text) { return index_prefix(c, finder, {text}, false); };
+  const auto prefix = [](collection_ref c, std::uint16_t finder, std::string_view text) { return prefix_of(c, finder, {text}, false); };
   const auto mine = prefix({true, 1}, 2, "010-1234");
   CHECK(index_group(mine) == mine);
   CHECK(index_group(mine + number_key(7)) == mine);
@@ -186,14 +197,14 @@ TEST_CASE("index group: keys of one text and owner share it, another text, colle
   CHECK(index_group(prefix({true, 2}, 2, "010-1234")) != mine);
   CHECK(index_group(prefix({true, 1}, 3, "010-1234")) != mine);
   CHECK(index_group(prefix({false, 1}, 2, "010-1234")) != mine);
-  CHECK(index_group(index_prefix({true, 1}, 2, {std::int64_t{5}}, false)).empty());
-  CHECK(index_group(index_prefix({true, 1}, 2, {std::string_view("x")}, true)).empty());
+  CHECK(index_group(prefix_of({true, 1}, 2, {std::int64_t{5}}, false)).empty());
+  CHECK(index_group(prefix_of({true, 1}, 2, {std::string_view("x")}, true)).empty());
   CHECK(index_group("").empty());
   CHECK(index_group(std::string_view(mine).substr(0, mine.size() - 1)).empty());
   for (const std::size_t length : {0U, 1U, 95U, 96U, 97U, 300U}) {  // beyond 96 a hash stands for the rest
     const std::string text(length, 'x');
-    CHECK(index_group(unique_key(3, text)) == unique_key(3, text));
-    CHECK(index_group(unique_key(3, text)) != index_group(unique_key(3, text + "y")));
+    CHECK(index_group(unique_key(stored_id{3}, text)) == unique_key(stored_id{3}, text));
+    CHECK(index_group(unique_key(stored_id{3}, text)) != index_group(unique_key(stored_id{3}, text + "y")));
   }
 }
 
@@ -208,7 +219,7 @@ TEST_CASE("filtered: over an empty store all is denied until it is committed") {
   CHECK(denies(*s, key_of(3)));
   CHECK_FALSE(denies(*s, ""));
   CHECK_FALSE(denies(*s, key_of(3).substr(0, 5)));                                                     // a prefix of many
-  CHECK_FALSE(denies(*s, index_prefix({true, 1}, 0, {std::int64_t{5}}, false)));                       // by number
+  CHECK_FALSE(denies(*s, prefix_of({true, 1}, 0, {std::int64_t{5}}, false)));                          // by number
   CHECK(s->may_have(table::views, key_of(3)));                                                         // another table
   CHECK_FALSE(denies(*make_filtered_store(make_memory_store(), 0, learning::at_opening), key_of(1)));  // no filter
 }
@@ -242,7 +253,7 @@ TEST_CASE("filtered: what was there at the opening is not denied, also past the 
   std::vector<std::string> keys;
   for (std::size_t n = 0; n < entries; ++n) keys.push_back(key_of(n));
   put(*disk, keys);
-  put(*disk, {key_of(90'000), std::string("\2other"), index_prefix({true, 1}, 0, {std::int64_t{5}}, false)});
+  put(*disk, {key_of(90'000), std::string("\2other"), prefix_of({true, 1}, 0, {std::int64_t{5}}, false)});
   const auto s = make_filtered_store(disk, bytes, learning::at_opening);
   for (const auto& k : keys) REQUIRE_FALSE(denies(*s, k));
   CHECK_FALSE(denies(*s, key_of(90'000)));

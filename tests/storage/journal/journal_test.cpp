@@ -69,7 +69,7 @@ TEST_CASE("log: given a message put and consumed in one batch, then the outbox n
   const auto now = disk->read();
   const auto c = now->open(table::outbox);
   REQUIRE(c->seek({}));
-  CHECK(parse_outbox_key(c->key()) == put->messages[1].ref);
+  CHECK(parse_outbox_key(c->key(), the_types()) == put->messages[1].ref);
 }
 
 TEST_CASE("log: given a hold put in one batch and confirmed in a later one, then it waits on disk in between") {
@@ -79,7 +79,7 @@ TEST_CASE("log: given a hold put in one batch and confirmed in a later one, then
   asked.held = hold_of(1, {message_to(2, 9)});
   const auto held = h.write(std::move(asked));
   REQUIRE(count(*disk, table::outbox) == 1);
-  const auto stored = std::string(*disk->read()->get(table::outbox, outbox_key(held->hold_ref())));
+  const auto stored = std::string(*disk->read()->get(table::outbox, outbox_key(held->hold_ref(), the_types())));
   CHECK(stored.front() == '\1');
   const auto back = decode_hold(std::string_view(stored).substr(1), the_system().catalog());
   CHECK(back.undo.as<fill_cup>() != nullptr);
@@ -91,7 +91,7 @@ TEST_CASE("log: given a hold put in one batch and confirmed in a later one, then
   confirming.messages = held->held->messages;
   const auto last = h.write(std::move(confirming));
   REQUIRE(count(*disk, table::outbox) == 1);  // the hold is gone; its message is the asker's now
-  CHECK(disk->read()->get(table::outbox, outbox_key(last->messages[0].ref)));
+  CHECK(disk->read()->get(table::outbox, outbox_key(last->messages[0].ref, the_types())));
 }
 
 TEST_CASE("log: given a timer, when it fires, then it leaves the timers and its message is in the outbox") {
@@ -124,12 +124,12 @@ TEST_CASE("log: given a reopened store, then the chain and the numbers go on whe
     h.add(cups, 8, {made("010", 1)});
     h.flush();
   }
-  journal_writer again(*disk, the_system().contexts.size());
+  journal_writer again(*disk, the_system());
   CHECK(again.next_sequence() == 4);
   auto r = std::make_shared<journal_record>(hand::step(cups, 4, {filled(1)}));
   r->sequence = 4;
   commit_item item;
-  item.body = encode_body(*r);
+  item.body = encode_body(*r, the_types());
   item.record = r;
   again.write({&item, 1});
 
@@ -144,7 +144,7 @@ TEST_CASE("log: given a reopened store, then the chain and the numbers go on whe
     ++n;
   }
   CHECK(n == 3);
-  CHECK(read_number(*now, table::meta, counter_key(cups)) == 8U);
+  CHECK(read_number(*now, table::meta, counter_key(id_of(cups))) == 8U);
 }
 
 TEST_CASE("log: given a damaged tail, then the writer does not go on after it") {
@@ -159,7 +159,7 @@ TEST_CASE("log: given a damaged tail, then the writer does not go on after it") 
   tx->put(table::journal, journal_key(1), bytes);
   tx->commit();
   try {
-    journal_writer refused(*disk, the_system().contexts.size());
+    journal_writer refused(*disk, the_system());
     FAIL("it went on");
   } catch (const storage_error& e) {
     CHECK(e.code() == storage_errc::corrupt);
@@ -176,7 +176,7 @@ TEST_CASE("log: given a journal without the last record that was noted, then the
   const auto tx = disk->write();
   tx->erase(table::journal, journal_key(1));
   tx->commit();
-  CHECK_THROWS_WITH(journal_writer(*disk, the_system().contexts.size()), Catch::Contains("the journal's last record"));
+  CHECK_THROWS_WITH(journal_writer(*disk, the_system()), Catch::Contains("the journal's last record"));
 }
 
 TEST_CASE("log: given records of several partitions, then they are read in log order, and an offset inside a record leads to it") {
@@ -206,18 +206,18 @@ TEST_CASE("log: given an aggregate that goes and comes back, then row, count and
   auto disk = make_memory_store();
   hand h(*disk);
   h.write(hand::step(cups, 1, {made("010", 1)}));
-  const auto rows = [&] { return read_number(*disk->read(), table::meta, row_count_key({false, cups})).value_or(0); };
-  const auto there = [&](collection_ref c) { return disk->read()->get(table::state, row_key(c, 1)).has_value(); };
+  const auto rows = [&] { return read_number(*disk->read(), table::meta, row_count_key(of_context(cups))).value_or(0); };
+  const auto there = [&](collection_id c) { return disk->read()->get(table::state, row_key(c, 1)).has_value(); };
   CHECK(rows() == 1);
   h.write(hand::step(cups, 1, {broken()}));
   CHECK(rows() == 0);
-  CHECK_FALSE(there({false, cups}));
-  CHECK(there(archive_of(cups)));
+  CHECK_FALSE(there(of_context(cups)));
+  CHECK(there(archive_of(id_of(cups))));
   CHECK(count(*disk, table::index) == 0);
   h.write(hand::step(cups, 1, {made("020", 1)}));
   CHECK(rows() == 1);
-  CHECK(there({false, cups}));
-  CHECK_FALSE(there(archive_of(cups)));
+  CHECK(there(of_context(cups)));
+  CHECK_FALSE(there(archive_of(id_of(cups))));
   CHECK(count(*disk, table::index) == cup_context().resource->finders.size());
 }
 
@@ -228,7 +228,7 @@ TEST_CASE("log: given changes of one row in one batch, then the last one and its
   h.add(cups, 1, {filled(5)});
   h.add(cups, 1, {filled(5)});
   h.flush();
-  const auto row = read_row(*disk->read(), *cup_context().state, {false, cups}, 1);
+  const auto row = read_row(*disk->read(), *cup_context().state, of_context(cups), 1);
   REQUIRE(row);
   CHECK(row->version == 3);
   CHECK(row->row.as<cup>()->qty == 11);
@@ -260,7 +260,7 @@ TEST_CASE("queries: a page counts from the oldest or the newest and knows the to
   const auto disk = five_cups();
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
-  const auto list = [&](page_request q) { return list_rows(*now, r, {false, cups}, q, 100); };
+  const auto list = [&](page_request q) { return list_rows(*now, r, q, 100); };
   CHECK(ids(*list(page_of(0, 2))) == id_list{1, 2});
   CHECK(ids(*list(page_of(4, 2))) == id_list{5});
   CHECK(ids(*list(page_of(5, 2))).empty());
@@ -277,16 +277,15 @@ TEST_CASE("queries: given rows that were numbered in different shards, then olde
     const auto tx = disk->write();
     std::int64_t ms = 0;
     for (const auto id : id_list{4, 1, 5, 3, 2}) {
-      const auto row = read_row(*tx, *r.row, {false, cups}, id)->row;
-      tx->put(table::state, row_key({false, cups}, id), encode_row({1, 1, {++ms}}, row));
+      const auto row = read_row(*tx, *r.row, of_context(cups), id)->row;
+      tx->put(table::state, row_key(of_context(cups), id), encode_row({1, 1, {++ms}}, row));
     }
     tx->commit();
   }
   const auto now = disk->read();
   auto q = page_of(0, 2);
   const auto read = [&] {
-    return std::pair(ids(*list_rows(*now, r, {false, cups}, q, 0)),
-                     ids(*find_rows(*now, r, {false, cups}, r.finders[0], {std::string_view("020")}, q, 0)));
+    return std::pair(ids(*list_rows(*now, r, q, 0)), ids(*find_rows(*now, r, r.finders[0], {std::string_view("020")}, q, 0)));
   };
   CHECK(read() == std::pair(id_list{4, 1}, id_list{4, 5}));
   q.sort = {{{}, true, true}};
@@ -303,8 +302,7 @@ TEST_CASE("queries: all rows are read page after page, from a number on") {
   q.sort = {{{}, false}};
   const auto read = [&](std::uint64_t after) {
     q.after = after;
-    return std::pair(ids(*list_rows(*now, r, {false, cups}, q, 5)),
-                     ids(*find_rows(*now, r, {false, cups}, r.finders[0], {std::string_view("020")}, q, 5)));
+    return std::pair(ids(*list_rows(*now, r, q, 5)), ids(*find_rows(*now, r, r.finders[0], {std::string_view("020")}, q, 5)));
   };
   CHECK(read(0) == std::pair(id_list{1, 2}, id_list{3, 4}));
   CHECK(read(2) == std::pair(id_list{3, 4}, id_list{3, 4}));
@@ -313,7 +311,7 @@ TEST_CASE("queries: all rows are read page after page, from a number on") {
   const auto up_to = std::find_if(r.finders.begin(), r.finders.end(), [](const auto& f) { return f.up_to; });
   REQUIRE(up_to != r.finders.end());
   q.after = 3;
-  const auto most = ids(*find_rows(*now, r, {false, cups}, *up_to, {std::int64_t{1000}}, q, 5));
+  const auto most = ids(*find_rows(*now, r, *up_to, {std::int64_t{1000}}, q, 5));
   CHECK(most == id_list{4, 5});
 }
 
@@ -323,12 +321,12 @@ TEST_CASE("queries: a page sorted by a field, and the limit of rows that are sor
   const auto& r = *cup_context().resource;
   auto q = page_of(1, 3);
   q.sort = {{1, false}};
-  CHECK(ids(*list_rows(*now, r, {false, cups}, q, 5)) == id_list{4, 3, 2});
+  CHECK(ids(*list_rows(*now, r, q, 5)) == id_list{4, 3, 2});
   q.sort = {{1, true}};
-  CHECK(ids(*list_rows(*now, r, {false, cups}, q, 5)) == id_list{2, 3, 4});
+  CHECK(ids(*list_rows(*now, r, q, 5)) == id_list{2, 3, 4});
   q.offset = 9;
-  CHECK(list_rows(*now, r, {false, cups}, q, 5)->rows.empty());
-  const auto refused = list_rows(*now, r, {false, cups}, q, 4);
+  CHECK(list_rows(*now, r, q, 5)->rows.empty());
+  const auto refused = list_rows(*now, r, q, 4);
   REQUIRE_FALSE(refused);
   CHECK(refused.why().detail.find("runtime.sortRowsMax 4") != std::string::npos);
 }
@@ -339,7 +337,7 @@ TEST_CASE("queries: a finder by equality, from either end") {
   const auto& r = *cup_context().resource;
   const auto find = [&](std::string_view phone, page_request q, bool newest) {
     q.sort = {{{}, newest}};
-    return ids(*find_rows(*now, r, {false, cups}, r.finders[0], {phone}, q, 0));  // nothing is sorted: no limit counts
+    return ids(*find_rows(*now, r, r.finders[0], {phone}, q, 0));  // nothing is sorted: no limit counts
   };
   CHECK(find("020", page_of(0, 9), false) == id_list{3, 4, 5});
   CHECK(find("020", page_of(0, 1), true) == id_list{5});
@@ -363,7 +361,7 @@ TEST_CASE("queries: several sort keys count in order, each in its direction, nul
   const auto sorted = [&](std::vector<sort_key> by) {
     auto q = page_of(0, 9);
     q.sort = std::move(by);
-    return ids(*list_rows(*now, r, {false, cups}, q, 5));
+    return ids(*list_rows(*now, r, q, 5));
   };
   CHECK(sorted({{0, false}, {1, false}}) == id_list{2, 4, 3, 5, 1});
   CHECK(sorted({{0, true}, {1, false}}) == id_list{5, 1, 3, 2, 4});
@@ -378,7 +376,7 @@ TEST_CASE("queries: a finder sorts, counts all matches, and gives up where there
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
   const auto find = [&](page_request q, std::uint64_t sort_rows_max) {
-    return find_rows(*now, r, {false, cups}, r.finders[0], {std::string_view("020")}, q, sort_rows_max);
+    return find_rows(*now, r, r.finders[0], {std::string_view("020")}, q, sort_rows_max);
   };
   auto q = page_of(1, 1);
   q.sort = {{1, false}};  // quantities fall with the numbers
@@ -399,7 +397,7 @@ TEST_CASE("queries: a finder sorts, counts all matches, and gives up where there
   const auto bounded = [&](std::vector<sort_key> by) {  // as stored it would be 5, 4, 3
     auto by_number = page_of(0, 9);
     by_number.sort = std::move(by);
-    return ids(*find_rows(*now, r, {false, cups}, r.finders[1], {std::int64_t{30}}, by_number, 3));
+    return ids(*find_rows(*now, r, r.finders[1], {std::int64_t{30}}, by_number, 3));
   };
   CHECK(bounded({{{}, false}}) == id_list{3, 4, 5});
   CHECK(bounded({{{}, true}}) == id_list{5, 4, 3});
@@ -410,7 +408,7 @@ TEST_CASE("queries: a finder with an upper bound includes it, and leaves out row
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
   const auto find = [&](std::size_t finder, std::int64_t most) {
-    return ids(*find_rows(*now, r, {false, cups}, r.finders[finder], {most}, page_of(0, 9), 9));
+    return ids(*find_rows(*now, r, r.finders[finder], {most}, page_of(0, 9), 9));
   };
   CHECK(find(1, 30) == id_list{5, 4, 3});
   CHECK(find(1, 29) == id_list{5, 4});

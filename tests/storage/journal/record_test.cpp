@@ -43,7 +43,7 @@ journal_record cup_1_with(std::vector<stored_message> messages) {
   return r;
 }
 
-journal_record back(const journal_record& r) { return decode_body(7, 1, encode_body(r), the_system().catalog()); }
+journal_record back(const journal_record& r) { return decode_body(7, 1, encode_body(r, the_types()), the_system().catalog()); }
 
 bool same(const trace_context& a, const trace_context& b) {
   const auto state = [](const trace_context& t) { return t.state ? *t.state : std::string(); };
@@ -118,7 +118,7 @@ TEST_CASE("record: given messages that differ from their record in something, th
 TEST_CASE("record: given a hold with messages, then all of it comes back, from a record and alone") {
   auto r = cup_1_with({});
   r.held = hold{r.subject, {tallies, 3, "a key"}, trace_of(1, 5), value::of(fill_cup{-5}), messages_that_differ()};
-  for (const auto& held : {*back(r).held, decode_hold(encode_hold(*r.held), the_system().catalog())}) {
+  for (const auto& held : {*back(r).held, decode_hold(encode_hold(*r.held, the_types()), the_system().catalog())}) {
     CHECK(held.subject == r.held->subject);
     CHECK(held.correlation == r.held->correlation);
     CHECK(same(held.trace, r.held->trace));
@@ -142,8 +142,8 @@ TEST_CASE("record: given a record of a conversation that another began, or of no
 }
 
 TEST_CASE("record: given a message of the same sender, conversation and trace, then these take no bytes") {
-  const auto alone = encode_body(cup_1_with({})).size();
-  const auto with_message = encode_body(cup_1_with({to_cup_2()})).size();
+  const auto alone = encode_body(cup_1_with({}), the_types()).size();
+  const auto with_message = encode_body(cup_1_with({to_cup_2()}), the_types()).size();
   const auto payload = std::string_view("fillCup").size() + 1 + 1 + 1 + 2;  // name and its length, version, length, a field
   CHECK(with_message - alone == payload + 7);                               // part, flags, partition, address of three, causation
 }
@@ -152,7 +152,7 @@ TEST_CASE("record: given a message outside of a record, then it comes back with 
   for (auto m : messages_that_differ()) {
     m.ref.id = {42, 3};
     std::string bytes;
-    encode_message(m, bytes);
+    encode_message(m, bytes, the_types());
     wire::reader in(bytes);
     const auto b = decode_message(in, the_system().catalog());
     CHECK(in.done());
@@ -174,7 +174,7 @@ TEST_CASE("record: given a trace state, then a message that has another, or none
 }
 
 TEST_CASE("record: given flags that nobody knows, then it is refused") {
-  auto bytes = encode_body(cup_1_with({}));
+  auto bytes = encode_body(cup_1_with({}), the_types());
   bytes[0] = static_cast<char>(bytes[0] | 64);
   CHECK_THROWS_WITH(decode_body(7, 1, bytes, the_system().catalog()), Catch::Contains("unknown flags"));
 }
@@ -182,7 +182,7 @@ TEST_CASE("record: given flags that nobody knows, then it is refused") {
 TEST_CASE("record: given a dead letter, then it says how its message had come, and what a request promised") {
   dead_letter plain{to_cup_2(), "it fell", 5, {1000}};
   plain.was = letter_kind::ask;
-  const auto ask = decode_dead_letter(encode_dead_letter(plain), the_system().catalog());
+  const auto ask = decode_dead_letter(encode_dead_letter(plain, the_types()), the_system().catalog());
   CHECK(ask.was == letter_kind::ask);
   CHECK(ask.error == "it fell");
   CHECK(ask.attempts == 5);
@@ -193,7 +193,7 @@ TEST_CASE("record: given a dead letter, then it says how its message had come, a
       letter.creates = creates;
       if (all) letter.expected_version = 300;
       if (all) letter.idempotency = idempotency_key{{1, 2, 3}, 7};
-      const auto b = decode_dead_letter(encode_dead_letter(letter), the_system().catalog());
+      const auto b = decode_dead_letter(encode_dead_letter(letter, the_types()), the_system().catalog());
       CHECK(b.was == letter_kind::request);
       CHECK(b.creates == creates);
       CHECK(b.expected_version == letter.expected_version);
@@ -202,7 +202,7 @@ TEST_CASE("record: given a dead letter, then it says how its message had come, a
       if (all) CHECK(b.idempotency->fingerprint == 7);
     }
   }
-  auto unknown = encode_dead_letter(plain);
+  auto unknown = encode_dead_letter(plain, the_types());
   unknown.back() = 3;
   CHECK_THROWS_WITH(decode_dead_letter(unknown, the_system().catalog()), Catch::Contains("of no known kind"));
 }

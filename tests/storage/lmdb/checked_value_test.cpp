@@ -54,8 +54,8 @@ void flip_in_file(const fs::path& file, const std::string& what) {
 std::string key_in(table t) {
   switch (t) {
     case table::state:
-    case table::views: return row_key({t == table::views, 3}, 11);
-    case table::outbox: return outbox_key({{2, 1}, {77, 4}});
+    case table::views: return row_key({t == table::views, stored_id{3}}, 11);
+    case table::outbox: return outbox_key({{2, 1}, {77, 4}}, {{}, {stored_id{0}, stored_id{1}, stored_id{2}}});
     case table::timers: return timer_key(5000, {78, 2});
     case table::idempotency: return std::string(16, '\x5a');
     case table::index:
@@ -95,7 +95,7 @@ TEST_CASE("checked value: a value under another key, in another table or cut sho
 }
 
 TEST_CASE("checked value: the bytes on disk are frozen") {
-  CHECK(stored(table::state, row_key({false, 0}, 1), "row") == "row\xee\x44\xce\x51");
+  CHECK(stored(table::state, row_key({}, 1), "row") == "row\xee\x44\xce\x51");
   CHECK(stored(table::meta, "system", "cafeteria") == "cafeteria\xe2\x19\x6f\xef");
 }
 

@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::uint64_t rows_kept = 2000;
 
-std::string key_of(std::uint64_t id) { return row_key({false, 3}, id); }
+std::string key_of(std::uint64_t id) { return row_key({false, stored_id{3}}, id); }
 std::string value_of(std::uint64_t id) { return "<value " + std::to_string(id) + ">" + std::string(id % 100 == 50 ? 9000 : 60, 'v'); }
 
 // A store with rows in one table and an entry in each other one, of which some values are damaged while it is open.

@@ -22,9 +22,9 @@
 #include "storage/memory/memory_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/layout.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/damaged_store.hpp"
-#include "testkit/disk/scratch_disk.hpp"
 #include "tests/support/small_disk.hpp"
 
 namespace crema::storage::logged_store_test {
@@ -552,7 +552,7 @@ TEST_CASE("logged: collections that grow side by side fill their pages to four f
     memtable m(flush);
     for (std::uint16_t collection = 0; collection < 3; ++collection)
       for (std::uint64_t id = 0; id < rows; ++id)
-        m.insert(table::state, row_key({false, collection}, flush * rows + id), std::string(60, 'x'), flush + 1);
+        m.insert(table::state, row_key({false, stored_id{collection}}, flush * rows + id), std::string(60, 'x'), flush + 1);
     write_down(*state, {&m, flush + 1}, {1, flush + 1, false});
   }
   CHECK(state->read()->count(table::state) == 3 * flushes * rows);

@@ -59,7 +59,7 @@ TEST_CASE("forget: given a phone number, then it is another text everywhere, and
     CHECK(sent->to.key == pseudonym);
     CHECK(sent->payload.as<cup_made>()->phone == pseudonym);
   }
-  CHECK(encode_body(carries).find(phone) == std::string::npos);
+  CHECK(encode_body(carries, the_types()).find(phone) == std::string::npos);
 
   // Another number that ends like it is another person's.
   auto longer = step(4, cup_broken{});
@@ -82,7 +82,7 @@ TEST_CASE("forget: given a letter to nobody that died, then the number in it goe
   died.dead_lettered->message.from = {cups, 1, {}};
   died.dead_lettered->message.payload = value::of(notification{phone, "Your cup is ready, " + phone});
   CHECK(e.erase(died));
-  CHECK(encode_body(died).find(phone) == std::string::npos);
+  CHECK(encode_body(died, the_types()).find(phone) == std::string::npos);
 }
 
 TEST_CASE("forget: given a message about him that has not arrived, then it has to arrive first") {

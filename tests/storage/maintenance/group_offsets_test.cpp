@@ -135,7 +135,7 @@ TEST_CASE("group offsets: given a backup whose shards have not come equally far,
 TEST_CASE("restore: what is not kept is listed") {
   const auto data = with_events();
   put_note(*data.front(), forgotten_key(), number_key(1));
-  put_note(*data.front(), view_number_key(lines), number_key(80));
+  put_note(*data.front(), view_number_key(of_view(lines).id), number_key(80));
   put_note(*data.front(), note, feed::encode_offsets({{{"small.saucer", 0}, {1, {}}}}));
   restore_report report;
   const auto two = restored(data, 2, {}, &report);
@@ -150,14 +150,14 @@ TEST_CASE("restore: what is not kept is listed") {
 
 TEST_CASE("restore: given a stopped context, then it is stopped in every shard, and the report says so") {
   auto data = with_events();
-  put_note(*data.front(), stopped_key("cup"), "1");
+  put_note(*data.front(), stopped_key(the_system().context_named("cup")), "1");
   for (const auto count : {1U, 3U, 2U}) {
     restore_report report;
     data = restored(data, count, {}, &report);
     CHECK_THAT(to_text(report), Catch::Contains("stays stopped: cup;"));
     for (const auto& s : data) {
-      CHECK(s->read()->get(table::meta, stopped_key("cup")));
-      CHECK_FALSE(s->read()->get(table::meta, stopped_key("tally")));
+      CHECK(s->read()->get(table::meta, stopped_key(the_system().context_named("cup"))));
+      CHECK_FALSE(s->read()->get(table::meta, stopped_key(the_system().context_named("tally"))));
     }
   }
 }

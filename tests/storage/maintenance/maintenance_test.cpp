@@ -144,62 +144,57 @@ const std::vector<corruption> corruptions{
        change(s, [&](transaction& tx) { tx.put(table::journal, e.first, e.second.substr(0, 20)); });
      },
      "the journal's entry at offset 1 cannot be read: the record ends too early"},
-    {"a state row is lost", [](store& s) { change(s, [](transaction& tx) {
-                                             tx.erase(table::state, row_key({false, cups}, 1));
-                                           }); },
+    {"a state row is lost", [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(of_context(cups), 1)); }); },
      "cup/1 has no state row"},
-    {"a gone row is lost", [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(archive_of(cups), 2)); }); },
+    {"a gone row is lost",
+     [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); }); },
      "cup/2 has no state row among those that are gone"},
     {"a state row says something else",
      [](store& s) {
        change(s, [](transaction& tx) {
-         tx.put(table::state, row_key({false, cups}, 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
        });
      },
      "has another 'qty'"},
     {"a state row's version",
      [](store& s) {
        change(s, [](transaction& tx) {
-         tx.put(table::state, row_key({false, cups}, 3), encode_row({6, 2}, value::of(cup{"010", 7, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 2}, value::of(cup{"010", 7, {}, false})));
        });
      },
      "has version 2"},
     {"a state row too many",
      [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::state, row_key({false, cups}, 44), encode_row({99, 1}, value::of(cup{}))); });
+       change(s, [](transaction& tx) { tx.put(table::state, row_key(of_context(cups), 44), encode_row({99, 1}, value::of(cup{}))); });
      },
      "The state row of cup/44 has no record"},
     {"a gone aggregate is in its collection too",
      [](store& s) {
        change(s, [](transaction& tx) {
-         const auto row = std::string(*tx.get(table::state, row_key(archive_of(cups), 2)));
-         tx.put(table::state, row_key({false, cups}, 2), row);
+         const auto row = std::string(*tx.get(table::state, row_key(archive_of(id_of(cups)), 2)));
+         tx.put(table::state, row_key(of_context(cups), 2), row);
        });
      },
      "cup/2 is there twice"},
     {"an index entry is lost",
      [](store& s) {
        change(s, [](transaction& tx) {
-         tx.erase(table::index,
-                  index_keys({false, cups}, *the_system().contexts[cups].resource, 3, value::of(cup{"010", 7, {}, false})).front());
+         tx.erase(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"010", 7, {}, false})).front());
        });
      },
      "cup/3 is missing from the index of 'findByPhone'"},
     {"an index entry too many",
      [](store& s) {
        change(s, [](transaction& tx) {
-         tx.put(table::index,
-                index_keys({false, cups}, *the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
+         tx.put(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
        });
      },
      "entry of cup/3 that its row does not make"},
     {"a key leads elsewhere",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(tallies, "may"), number_key(8)); }); },
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); }); },
      "tally/7 is not the one that is found under its key"},
     {"a count of rows",
-     [](store& s) { change(s, [](transaction& tx) {
-                      tx.put(table::meta, row_count_key({false, cups}), number_key(9));
-                    }); },
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); }); },
      "The count of 'cup' says 9 rows"},
     {"an outbox entry is lost",
      [](store& s) {
@@ -210,7 +205,7 @@ const std::vector<corruption> corruptions{
     {"an outbox entry too many",
      [](store& s) {
        const auto e = first_of(s, table::outbox);
-       change(s, [&](transaction& tx) { tx.put(table::outbox, outbox_key({{cups, 0}, {77, 1}}), e.second); });
+       change(s, [&](transaction& tx) { tx.put(table::outbox, outbox_key({{cups, 0}, {77, 1}}, the_types()), e.second); });
      },
      "The outbox holds message 77-1"},
     {"an outbox entry is another",
@@ -262,7 +257,7 @@ const std::vector<corruption> corruptions{
      },
      "Dead letter 999 is not in the journal"},
     {"a counter that would deal a number again",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, counter_key(cups), number_key(2)); }); },
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, counter_key(id_of(cups)), number_key(2)); }); },
      "would be allocated again"},
     {"a view row is lost",
      [](store& s) {
@@ -272,32 +267,30 @@ const std::vector<corruption> corruptions{
      "The view row line/1 is missing"},
     {"a view row says something else",
      [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::views, row_key({true, shelves}, 1), encode_row({0, 1}, value::of(shelf{"xxx"}))); });
+       change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 1), encode_row({0, 1}, value::of(shelf{"xxx"}))); });
      },
      "The view row shelf/1 is not what the journal leads to"},
     {"a view row too many",
      [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::views, row_key({true, shelves}, 2), encode_row({0, 1}, value::of(shelf{"020"}))); });
+       change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 2), encode_row({0, 1}, value::of(shelf{"020"}))); });
      },
      "there should be none"},
     {"a view's index entry too many",
      [](store& s) {
        change(s, [](transaction& tx) {
-         tx.put(table::index, index_keys({true, shelves}, the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
+         tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
        });
      },
      "where it does not belong"},
     {"a view's count",
-     [](store& s) { change(s, [](transaction& tx) {
-                      tx.put(table::meta, row_count_key({true, shelves}), number_key(9));
-                    }); },
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); }); },
      "of view 'shelf'"},
 };
 
 // Writes a record as it is, whatever it says of the one before it. The last thing that the hand's journal takes.
 void write_as_it_is(hand& h, journal_record r) {
   commit_item item;
-  item.body = encode_body(r);
+  item.body = encode_body(r, the_types());
   r.sequence = h.log().next_sequence();
   item.record = std::make_shared<journal_record>(std::move(r));
   h.log().write({&item, 1});
@@ -340,19 +333,19 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      [](half_way& h) {
        change(*h.disk, [](transaction& tx) {
          for (auto id = half_way_from; id < half_way_to; id += 3) {
-           tx.erase(table::state, row_key({false, cups}, id));
-           tx.erase(table::state, row_key(archive_of(cups), id));
+           tx.erase(table::state, row_key(of_context(cups), id));
+           tx.erase(table::state, row_key(archive_of(id_of(cups)), id));
          }
        });
      }},
     {"rows say something else, name another record, or have another version",
      [](half_way& h) {
        change(*h.disk, [](transaction& tx) {
-         tx.put(table::state, row_key({false, cups}, 101), encode_row({2, 3}, value::of(cup{"01", 203, {}, false})));
-         tx.put(table::state, row_key({false, cups}, 102), encode_row({2000, 3}, value::of(cup{"02", 205, {}, false})));
-         tx.put(table::state, row_key({false, cups}, 103), encode_row({80, 9}, value::of(cup{"03", 1, {}, false})));
-         tx.put(table::state, row_key({false, cups}, 104), "no row");
-         tx.put(table::state, row_key({false, cups}, 999), encode_row({80, 9}, value::of(cup{"03", 1, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 101), encode_row({2, 3}, value::of(cup{"01", 203, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 102), encode_row({2000, 3}, value::of(cup{"02", 205, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 103), encode_row({80, 9}, value::of(cup{"03", 1, {}, false})));
+         tx.put(table::state, row_key(of_context(cups), 104), "no row");
+         tx.put(table::state, row_key(of_context(cups), 999), encode_row({80, 9}, value::of(cup{"03", 1, {}, false})));
        });
      }},
     {"a finder's entries, keys and counts",
@@ -362,8 +355,8 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
          std::vector<std::string> all;
          for (bool there = c->seek({}); there; there = c->next()) all.emplace_back(c->key());
          for (std::size_t i = 0; i < all.size(); i += 6) tx.erase(table::index, all[i]);
-         tx.put(table::index, unique_key(tallies, "may1"), number_key(900));
-         tx.put(table::meta, row_count_key({false, cups}), number_key(9));
+         tx.put(table::index, unique_key(id_of(tallies), "may1"), number_key(900));
+         tx.put(table::meta, row_count_key(of_context(cups)), number_key(9));
        });
      }},
     {"answers that were kept",
@@ -580,8 +573,8 @@ TEST_CASE("verify: given views that are behind the journal, then they are compar
 TEST_CASE("verify: given damaged views, when they are rebuilt, then it is clean") {
   played p;
   change(*p.disk, [](transaction& tx) {
-    tx.erase(table::views, row_key({true, lines}, 1));
-    tx.put(table::views, row_key({true, lines}, 77), encode_row({0, 1}, value::of(line{})));
+    tx.erase(table::views, row_key(of_view(lines), 1));
+    tx.put(table::views, row_key(of_view(lines), 77), encode_row({0, 1}, value::of(line{})));
   });
   REQUIRE_FALSE(verify(*p.disk, the_system(), quiet).faults.empty());
   const auto report = rebuild_and_verify(*p.disk, the_system(), quiet);
@@ -596,7 +589,7 @@ TEST_CASE("verify: given many faults, then the first are listed and all are coun
   h.flush();
   h.project();
   change(*disk, [](transaction& tx) {
-    for (std::uint64_t id = 1; id <= 300; ++id) tx.erase(table::state, row_key({false, cups}, id));
+    for (std::uint64_t id = 1; id <= 300; ++id) tx.erase(table::state, row_key(of_context(cups), id));
   });
   const auto report = verify(*disk, the_system(), quiet);
   CHECK(report.faults.size() == verify_report::faults_max);
@@ -661,7 +654,7 @@ TEST_CASE("restore: given everything, then records go on where they ended") {
   auto to = make_memory_store();
   const auto report = restore(*p.disk, *to, the_system(), the_history, {}, quiet);
   CHECK(report.records == 10);
-  journal_writer log(*to, the_system().contexts.size());
+  journal_writer log(*to, the_system());
   CHECK(log.next_sequence() == p.writer.next_sequence());
 }
 

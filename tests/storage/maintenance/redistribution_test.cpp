@@ -74,7 +74,7 @@ std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& s
   for (std::size_t s = 0; s < shards.size(); ++s) {
     const auto now = shards[s]->read();
     for (const auto at = now->open(table::outbox); at->next();) {
-      const auto ref = parse_outbox_key(at->key());
+      const auto ref = parse_outbox_key(at->key(), the_types());
       wire::reader in(at->value());
       if (in.byte() != 0) continue;
       const auto to = leaves_for(ref.where).value_or(static_cast<shard_id>(s));
@@ -109,14 +109,14 @@ TEST_CASE("redistribution: given data in one shard, when they are put into three
 }
 
 TEST_CASE("redistribution: rows have their creation times once they have been in several shards, also back in one") {
-  const auto cup_3 = [](const std::vector<std::unique_ptr<store>>& in, table t, collection_ref of) {
+  const auto cup_3 = [](const std::vector<std::unique_ptr<store>>& in, table t, collection_id of) {
     return decode_row_header(in.front()->read()->get(t, row_key(of, 3)).value()).created.ms;
   };
   const auto one = moved(with_cups(), 1);
-  CHECK(cup_3(one, table::state, {false, cups}) == 0);
+  CHECK(cup_3(one, table::state, of_context(cups)) == 0);
   const auto again = moved(moved(moved(one, 3), 1), 1);
-  CHECK(cup_3(again, table::state, {false, cups}) > 0);
-  CHECK(cup_3(again, table::views, {true, shelves}) == cup_3(again, table::state, {false, cups}));
+  CHECK(cup_3(again, table::state, of_context(cups)) > 0);
+  CHECK(cup_3(again, table::views, of_view(shelves)) == cup_3(again, table::state, of_context(cups)));
 }
 
 TEST_CASE("redistribution: what waits is sent on to where its receiver lives then") {
@@ -129,24 +129,24 @@ TEST_CASE("redistribution: what waits is sent on to where its receiver lives the
 
 TEST_CASE("redistribution: numbers from before are found where they are, and new ones say where they live") {
   const auto three = moved(with_cups(), 3);
-  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system().contexts.size());
+  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   for (std::uint64_t id = 1; id <= 13; ++id) {
-    const auto row = three[all.of(cups, id)]->read()->get(table::state, row_key({false, cups}, id));
+    const auto row = three[all.of(cups, id)]->read()->get(table::state, row_key(of_context(cups), id));
     CHECK(row.has_value());
   }
-  CHECK(three[all.of(tallies, 3)]->read()->get(table::state, row_key({false, tallies}, 3)).has_value());  // by its key
+  CHECK(three[all.of(tallies, 3)]->read()->get(table::state, row_key(of_context(tallies), 3)).has_value());  // by its key
   CHECK(all.is_old(cups, 13));
   CHECK_FALSE(all.is_old(cups, 14));
   CHECK(all.of(cups, 14) == 2);
-  for (const auto& s : three) CHECK(read_number(*s->read(), table::meta, counter_key(cups)) == 13U);  // nobody deals one of them again
+  for (const auto& s : three)
+    CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);  // nobody deals one of them again
 }
 
 TEST_CASE("redistribution: who has learnt the old numbers finds them without reading a shard") {
   const auto three = moved(with_cups(), 3);
-  const auto contexts = the_system().contexts.size();
-  const homes reading([&](shard_id s) -> const store& { return *three[s]; }, 3, contexts);
-  homes learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, contexts);
-  learning.learn(1, [&](shard_id s) { return homes::list_old(*three[s]->read(), contexts); });
+  const homes reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
+  homes learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
+  learning.learn(1, [&](shard_id s) { return homes::list_old(*three[s]->read(), the_system()); });
   for (const auto context : {cups, tallies})
     for (std::uint64_t id = 1; id <= 20; ++id) {
       CHECK(learning.is_old(context, id) == reading.is_old(context, id));
@@ -168,7 +168,7 @@ TEST_CASE("redistribution: given aggregates that have a timer and no events, the
   }
   h.flush();
   const auto three = moved(one, 3);
-  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system().contexts.size());
+  const homes all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   std::size_t timers = 0;
   for (merged_log log{data_source(three)}; const auto next = log.next();)
     for (const auto& m : decode_body(next->raw.sequence, next->raw.partition, next->raw.body, the_system().catalog()).messages) {
@@ -188,7 +188,7 @@ TEST_CASE("redistribution: given a restore to before data were divided, then no 
   const auto three = moved(with_cups(), 3);
   const auto early = some_stores(3);
   restore(data_source(three), data_target(early), the_system(), the_history, {9, {}}, quiet);
-  for (const auto& s : early) CHECK(read_number(*s->read(), table::meta, counter_key(cups)) == 13U);
+  for (const auto& s : early) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);
 }
 
 TEST_CASE("redistribution: given shards that have not come equally far, then what one of them has alone is left out") {

@@ -22,7 +22,7 @@ TEST_CASE("finder index: a finder among some statuses has entries of these only"
   b.context<lamp>("lamp", "lamp", "lamps").finder_among("findByStatus", &lamp::status, {"Off", "On"});
   const auto system = std::move(b).build();
   const auto entries = [&](lamp_status s) {
-    return index_keys({false, 0}, *system.contexts[0].resource, 1, value::of(compose<lamp>(status{s}))).size();
+    return index_keys(*system.contexts[0].resource, 1, value::of(compose<lamp>(status{s}))).size();
   };
   CHECK(entries(lamp_status::off) == 1);
   CHECK(entries(lamp_status::on) == 1);

@@ -39,14 +39,14 @@ TEST_CASE("new history: a record keeps the history in which it was written") {
 TEST_CASE("new history: given a sender that has lost records, then its next messages are new, and those that it has kept are not") {
   const auto s = make_memory_store();
   const auto tx = s->write();
-  tx->put(table::meta, arrivals_key(1, 2), arrivals_value({10, 3}));
-  tx->put(table::meta, arrivals_key(2, 2), arrivals_value({9, 3}));
+  tx->put(table::meta, arrivals_key(1, stored_id{2}), arrivals_value({10, 3}));
+  tx->put(table::meta, arrivals_key(2, stored_id{2}), arrivals_value({9, 3}));
   const std::uint64_t next_sequences[] = {50, 10, 10};
-  rewind_arrivals(*tx, next_sequences, 3);
-  CHECK((read_arrivals(*tx, 1, 2) < message_id{10, 0}));
-  CHECK((read_arrivals(*tx, 1, 2) >= message_id{9, 7}));
-  CHECK((read_arrivals(*tx, 2, 2) == message_id{9, 3}));
-  CHECK_FALSE(tx->get(table::meta, arrivals_key(1, 0)));
+  rewind_arrivals(*tx, next_sequences, std::array{stored_id{0}, stored_id{1}, stored_id{2}});
+  CHECK((read_arrivals(*tx, 1, stored_id{2}) < message_id{10, 0}));
+  CHECK((read_arrivals(*tx, 1, stored_id{2}) >= message_id{9, 7}));
+  CHECK((read_arrivals(*tx, 2, stored_id{2}) == message_id{9, 3}));
+  CHECK_FALSE(tx->get(table::meta, arrivals_key(1, stored_id{0})));
 }
 
 }  // namespace crema::storage::new_history_test

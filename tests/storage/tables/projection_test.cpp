@@ -39,7 +39,7 @@ struct bench {
 
   std::vector<std::int64_t> totals() const {
     std::vector<std::int64_t> all;
-    const auto rows = list_rows(*disk->read(), the_system().views[lines].resource, {true, lines}, {}, 0);
+    const auto rows = list_rows(*disk->read(), the_system().views[lines].resource, {}, 0);
     for (const auto& r : rows->rows) all.push_back(r.row.as<line>()->total);
     return all;
   }
@@ -242,7 +242,7 @@ TEST_CASE("projection: given a row that is found by the same as before, then its
     auto item = b.views->take();
     puts_and_erasures counts{0, 0};
     visit_changes(item->changes.view(), [&](const change& c) {
-      if (c.where == table::index && owner_of(c.key).index == shelves) ++counts[c.value ? 0 : 1];
+      if (c.where == table::index && owner_of(c.key).collection == of_view(shelves).id) ++counts[c.value ? 0 : 1];
     });
     b.h.log().write({&*item, 1});
     return counts;
@@ -255,8 +255,8 @@ TEST_CASE("projection: given a row put and erased before it is written, then not
   bench b;
   b.apply(hand::step(cups, 1, {made("010", 1), broken()}));
   b.write();
-  CHECK(read_number(*b.disk->read(), table::meta, row_count_key({true, shelves})).value_or(0) == 0);
-  CHECK_FALSE(b.disk->read()->get(table::views, row_key({true, shelves}, 1)));
+  CHECK(read_number(*b.disk->read(), table::meta, row_count_key(of_view(shelves))).value_or(0) == 0);
+  CHECK_FALSE(b.disk->read()->get(table::views, row_key(of_view(shelves), 1)));
 }
 
 TEST_CASE("projection: given a restart while a step is pending, then the checkpoint brings it back") {

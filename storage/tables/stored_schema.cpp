@@ -1,0 +1,95 @@
+#include "storage/tables/stored_schema.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/text/program_name.hpp"
+#include "core/schema.hpp"
+#include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::string_view schema_key = "schema", digest_key = "digest";  // FROZEN
+
+bool notifies(const system_declaration& system, const context_declaration& c) {
+  return std::ranges::count(system.notifications, c.index, &notification_declaration::context) > 0;
+}
+
+// Whether an actor would take this from the lane.
+bool is_deliverable(const system_declaration& system, lane where, const value& payload) {
+  const auto& receiver = system.contexts[where.context];
+  if (payload.as<notification>() != nullptr) return notifies(system, receiver);
+  return receiver.handler_of(payload.type()) != nullptr && (!leaves_for(where) || system.may_be_told_from_afar(receiver));
+}
+
+void check_waiting_messages(const snapshot& s, const system_declaration& system) {
+  const auto types = system.catalog();
+  std::map<std::string, std::uint64_t> stuck;
+  const auto look = [&](lane where, const value& payload) {
+    if (!is_deliverable(system, where, payload))
+      ++stuck["'" + std::string(payload.type().name) + "' for '" + system.contexts[where.context].name + "'"];
+  };
+  for (const auto t : {table::outbox, table::timers}) {
+    const auto at = s.open(t);
+    for (bool there = at->seek({}); there; there = at->next()) {
+      wire::reader in(at->value());
+      if (in.byte() == 0) {
+        const auto m = decode_message(in, types);
+        look(m.ref.where, m.payload);
+        continue;
+      }
+      const auto h = decode_hold(in.rest(), types);
+      if (h.undo) look({h.subject.context, 0}, h.undo);
+      for (const auto& m : h.messages) look(m.ref.where, m.payload);
+    }
+  }
+  if (stuck.empty()) return;
+  std::string list;
+  for (const auto& [what, count] : stuck) list.append(list.empty() ? "" : ", ").append(std::to_string(count)).append(" of ").append(what);
+  refuse_format("this version could not deliver messages or timers that wait: " + list +
+                with_program_name(
+                    ". Keep their context, command, policy or notification in the declaration until 'crema outbox' shows none of them"));
+}
+
+}  // namespace
+
+std::uint64_t declaration_digest(const system_declaration& system) {
+  auto digest = checksum(schema_of(system), 0);
+  std::set<std::string> receivers;
+  for (const auto& c : system.contexts) {
+    for (const auto& h : c.commands) receivers.insert(c.stored_name + " handles " + std::string(h.type->stored_name));
+    if (notifies(system, c)) receivers.insert(c.stored_name + " notifies");
+    if (system.may_be_told_from_afar(c)) receivers.insert(c.stored_name + " is told from other shards");
+  }
+  for (const auto& r : receivers) digest = checksum(r, digest);
+  const derived_catalog derived(system);
+  for (const auto& [what, e] : derived.entries()) digest = checksum(number_key(e.complete.fingerprint), digest);
+  return digest | 1U;
+}
+
+std::uint64_t stored_digest(const snapshot& s) { return read_number(s, table::schemas, digest_key).value_or(0); }
+
+std::string stored_schema(const snapshot& s) { return std::string(s.get(table::schemas, schema_key).value_or("")); }
+
+void check_schema(const snapshot& s, const system_declaration& system) {
+  if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
+  std::string all;
+  for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
+  if (!all.empty())
+    refuse_format("this version would misread the stored data. Run the version that wrote them, or mend the declaration:" + all);
+  check_waiting_messages(s, system);
+}
+
+void note_schema(transaction& tx, const system_declaration& system) {
+  const auto digest = declaration_digest(system);
+  if (stored_digest(tx) == digest) return;
+  check_schema(tx, system);
+  tx.put(table::schemas, schema_key, schema_of(system));
+  tx.put(table::schemas, digest_key, number_key(digest));
+}
+
+}  // namespace crema::storage
