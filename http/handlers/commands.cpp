@@ -170,9 +170,9 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
 
 std::optional<problem> take_body(const site& s, const resource_entry& entry, const verb_declaration* named, const request& r,
                                  command_request& command) {
-  // An action needs no body. It needs the media type all the same, which a form of another site cannot send.
+  // An action needs no body. A browser, which names its origin, must send the media type all the same: another site cannot.
   const bool has_no_body = named != nullptr && r.body.empty();
-  if (auto p = has_no_body ? refuse_form(r) : std::nullopt) return p;
+  if (auto p = has_no_body && !r.origin.empty() ? refuse_form(r) : std::nullopt) return p;
   auto parsed = has_no_body ? json::object() : parse_body(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<json>(parsed);
