@@ -5,6 +5,7 @@
 
 #include "actors/runtime/journal.hpp"
 #include "storage/memory/memory_store.hpp"
+#include "tests/actors/test_system.hpp"
 
 namespace crema::actors::linger_test {
 
@@ -13,7 +14,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct writer {
-  explicit writer(milliseconds linger) : settings{with(linger)}, log(*store, 1, settings, time, metrics) { log.start(); }
+  explicit writer(milliseconds linger) : settings{with(linger)}, log(*store, system, settings, time, metrics) { log.start(); }
 
   static runtime_settings with(milliseconds linger) {
     runtime_settings s;
@@ -34,6 +35,7 @@ struct writer {
   bool is_on_disk(const std::string& key) const { return store->read()->get(storage::table::meta, key).has_value(); }
 
   std::shared_ptr<storage::store> store = storage::make_memory_store();
+  const system_declaration system = testing::test_system();
   runtime_settings settings;
   system_clock time;
   telemetry::metrics metrics;
