@@ -78,7 +78,10 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
     parsed.push_back(*one);
   }
   auto found = source().node().find(ref, finder->sum_of ? resource->finders[*finder->sum_of] : *finder, parsed, every_row());
-  if (found && finder->sum_of) found->rows = sums_of(found->rows, *finder);
+  if (!found || !finder->sum_of) return numbered_rows(found, where);
+  auto sums = sums_of(found->rows, *finder);
+  if (!sums) return numbered_rows(sums.why(), where);
+  found->rows = std::move(*sums);
   return numbered_rows(found, where);
 }
 
