@@ -148,11 +148,11 @@ std::shared_ptr<void> with_samples_in_lists(const record_type& type, std::size_t
 // What the state has under the same name as the event has to depend on it: a field that was added to both, and that an evolve does not
 // take, would be lost without a word.
 void check_evolve(const context_declaration& c, const event_handler& h) {
-  const auto is_lost = [&](const field_spec& kept, const field_spec& told) {
+  const auto is_lost = [&](const field_spec& kept, const field_spec& told, bool is_new) {
     std::shared_ptr<void> events[2], states[2];
     for (const std::size_t i : {0U, 1U}) {
       events[i] = with_samples_in_lists(*h.type, 1);
-      states[i] = with_samples_in_lists(*c.state, 3);
+      states[i] = is_new ? c.state->make() : with_samples_in_lists(*c.state, 3);
       set_sample(told, events[i].get(), i == 1, 1);
       try {
         h.evolve(states[i].get(), events[i].get());
@@ -162,7 +162,7 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
   };
   for (const auto& told : h.type->fields) {
     const auto* kept = find_by<&field_spec::name>(c.state->fields, told.name);
-    if (kept != nullptr && is_lost(*kept, told))
+    if (kept != nullptr && is_lost(*kept, told, false) && is_lost(*kept, told, true))
       mistake("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
               "'; compose the state of the event, or take the field");
   }

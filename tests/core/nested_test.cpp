@@ -52,6 +52,7 @@ struct table : state<"table", unbounded> {};
 struct shelf : state<"shelf", lines, seats, total> {};
 struct shelf_filled : event<"ShelfFilled", lines, total> {};
 struct shelf_emptied : event<"ShelfEmptied", seats> {};
+struct shelf_set_up : event<"ShelfSetUp", seats> {};
 struct shelf_labelled : event<"ShelfLabelled", lines> {};
 
 void evolve(shelf& s, const shelf_filled& e) {
@@ -59,6 +60,9 @@ void evolve(shelf& s, const shelf_filled& e) {
   s.total += e.total;
 }
 void evolve(shelf& s, const shelf_emptied& e) { std::erase(s.seats, e.seats.front()); }
+void evolve(shelf& s, const shelf_set_up& e) {
+  if (s.seats.empty()) s.seats = e.seats;
+}
 void evolve(shelf&, const shelf_labelled&) {}
 
 template <record State = shelf, class Declare>
@@ -201,7 +205,7 @@ TEST_CASE("nested: money is summed by currency, and a sum beyond 64 bits is refu
 }
 
 TEST_CASE("nested: a declaration that cannot work is refused with the fix") {
-  CHECK_NOTHROW(build([](auto& c) { c.template records<shelf_filled, shelf_emptied>(); }));
+  CHECK_NOTHROW(build([](auto& c) { c.template records<shelf_filled, shelf_emptied, shelf_set_up>(); }));
   CHECK_THROWS_WITH(build([](auto& c) { c.template records<shelf_labelled>(); }), Contains("loses 'lines'"));
   CHECK_THROWS_WITH(build<table>([](auto&) {}), Contains("add .items(fewest, most)"));
   CHECK_THROWS_WITH(tree::fields(), Contains("contains itself"));
