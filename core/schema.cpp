@@ -180,8 +180,9 @@ class schema_comparison {
     if (c == system_.contexts.end()) {
       std::string renamed;
       if (std::ranges::any_of(system_.contexts, [&](const auto& other) { return !all_stored.contains(other.stored_name); }))
-        renamed = " If it was renamed, add to it: " + (stored.contains("state") ? ".stored_as(" + in_source(name) + ")"
-                                                                                : "s.context(/* its name */, " + in_source(name) + ");");
+        renamed =
+            "\n    If it was renamed, add to it: " +
+            (stored.contains("state") ? ".stored_as(" + in_source(name) + ")" : "s.context(/* its name */, " + in_source(name) + ");");
       return refuse(what + " is not declared. If it was removed, add: s.removed_context(" + in_source(name) + ");" + renamed);
     }
     if (stored.is_null() && !c->is_removed) return refuse_reuse(what, ".stored_as(" + in_source(name + "2") + ")");
@@ -223,7 +224,7 @@ class schema_comparison {
     if (missing.empty()) return;
     std::string renamed;
     if (std::ranges::any_of(declared, [&](const auto& t) { return !stored.contains(t.first); }))
-      renamed = " If one was renamed, add to its struct: " + listed(missing, " or ", [](const std::string& name) {
+      renamed = "\n    If one was renamed, add to its struct: " + listed(missing, " or ", [](const std::string& name) {
                   return "static constexpr std::string_view stored_as = " + in_source(name) + ";";
                 });
     refuse("These events or commands are not declared: " + listed(missing, ", ", said) +
@@ -264,9 +265,10 @@ class schema_comparison {
     std::vector<std::string_view> added;
     for (const auto& f : fields)
       if (!stored.contains(f.stored_key(0))) added.push_back(f.name);
-    refuse(
-        what + " is not declared. If it was removed, put in its place: removed_fields<" + listed(keys, ", ", in_source) + ">" +
-        (added.empty() ? "" : " If it is now " + listed(added, " or ", said) + ", add to that field: .stored_as(" + in_source(name) + ")"));
+    refuse(what + " is not declared. If it was removed, put in its place: removed_fields<" + listed(keys, ", ", in_source) + ">" +
+           (added.empty()
+                ? ""
+                : "\n    If it is now " + listed(added, " or ", said) + ", add to that field: .stored_as(" + in_source(name) + ")"));
   }
 
   void compare_field(const std::string& path, const found_field& found, const schema_json& stored, void* scratch) {
@@ -288,7 +290,7 @@ class schema_comparison {
     const auto former = source_value(f, describe_value(f, f.get(scratch)));
     const auto for_enum =
         f.kind == field_kind::literal && f.stored_default == scalar(std::int64_t{0})
-            ? " If another value has become the first of the enumeration, write in one_of: literal(" + former + ").was_default()"
+            ? "\n    If another value has become the first of the enumeration, write in one_of: literal(" + former + ").was_default()"
             : "";
     refuse("Field " + said(path) + " has another default, which would change stored records. Add to it: .formerly_defaulted_to(" + former +
            ")" + for_enum);
@@ -318,7 +320,7 @@ class schema_comparison {
                ").replaces(" + in_source(name) + ")");
       else if (own == f.stored_literals.end())
         refuse(what + " is not declared. If it was renamed, write in one_of: literal(/* its text */).stored_as(" + in_source(name) +
-               ") If it was removed: literal(/* what it reads as */).replaces(" + in_source(name) + ")");
+               ")\n    If it was removed: literal(/* what it reads as */).replaces(" + in_source(name) + ")");
     }
   }
 

@@ -108,6 +108,9 @@ struct bearer {
 const address no_address;
 const trace_context no_trace;
 constexpr bearer nobody{no_address, no_address, no_trace};
+// For writing. No address equals this one, so each is written: an implied context would be whichever is declared first.
+const address unlike_any{0xFFFF, 0, {}};
+constexpr bearer alone{unlike_any, unlike_any, no_trace};
 
 // How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
 enum difference_flag : std::uint16_t {
@@ -272,7 +275,7 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
   put_message_id(out, m.ref.id);
-  put_message(out, m, nobody, types);
+  put_message(out, m, alone, types);
 }
 
 void encode_message(const stored_message& m, std::string& out, const type_catalog& types) {
@@ -290,7 +293,7 @@ stored_message decode_message(wire::reader& in, const type_catalog& types) {
 
 std::string encode_hold(const hold& h, const type_catalog& types) {
   wire::writer out;
-  put_hold(out, h, nobody, types);
+  put_hold(out, h, alone, types);
   return out.str();
 }
 

@@ -1,0 +1,133 @@
+// The refusals that random edits (schema_edits_test.cpp) do not reach, and what a removed field means for a person who is forgotten.
+#include "storage/tables/stored_schema.hpp"
+
+#include <catch2/catch.hpp>
+
+#include "core/schema.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "tests/storage/small_system.hpp"
+
+namespace small::stored_schema_test {
+
+namespace {
+
+using Catch::Contains;
+
+std::string refusal(const system_declaration& before, const system_declaration& after) {
+  std::string all;
+  for (const auto& reason : incompatibilities(schema_of(before), after)) all += reason + '\n';
+  return all;
+}
+
+// A system whose only state is a cup with these fields.
+system_declaration with_fields(field_list fields, std::uint16_t version = 1) {
+  static std::vector<std::unique_ptr<record_type>> types;
+  record_traits traits = type_of<cup>();
+  traits.version = version;
+  system_builder b("one");
+  b.context<cup>("cup", "cup", "cups");
+  auto system = std::move(b).build();
+  system.contexts[0].state = types.emplace_back(std::make_unique<record_type>(traits, std::move(fields))).get();
+  system.check();
+  return system;
+}
+
+template <class T>
+field_spec qty_as() {
+  auto f = detail::describe_with_default("qty", T{});
+  f.offset = field<&cup::qty>("qty").offset;
+  return f;
+}
+
+}  // namespace
+
+TEST_CASE("schema: an integer may grow, and may not shrink or stop being optional") {
+  CHECK(refusal(with_fields({qty_as<std::uint16_t>()}), with_fields({qty_as<std::int32_t>()})).empty());
+  CHECK_THAT(refusal(with_fields({qty_as<std::int32_t>()}), with_fields({qty_as<std::int16_t>()})), Contains("upcast_from<std::int32_t>"));
+  CHECK_THAT(refusal(with_fields({qty_as<std::uint32_t>()}), with_fields({qty_as<std::int32_t>()})), Contains("from<std::uint32_t>"));
+  CHECK_THAT(refusal(with_fields({field<&cup::discount>("qty")}), with_fields({field<&cup::qty>("qty")})),
+             Contains("upcast_from<std::optional<std::int64_t>>"));
+}
+
+TEST_CASE("schema: a line that was declared cannot be dropped, nor a removed name used again, nor a version lowered") {
+  const auto plain = with_fields({field<&cup::qty>("qty")});
+  const auto doubled = with_fields({field<&cup::qty>("qty").upcast_from<std::int64_t>([](std::int64_t n) { return 2 * n; })});
+  CHECK(refusal(plain, doubled).empty());
+  CHECK_THAT(refusal(doubled, plain), Contains("was stored with a later type"));
+  const auto without = with_fields({removed_field("qty")});
+  CHECK_THAT(refusal(without, with_fields({})), Contains("removed_fields<\"qty\">"));
+  CHECK_THAT(refusal(without, plain), Contains("cannot be used again") && Contains(".stored_as(\"qty2\")"));
+  CHECK(refusal(without, with_fields({removed_field("qty"), field<&cup::qty>("qty").stored_as("qty2")})).empty());
+  CHECK_THAT(refusal(with_fields({}, 2), with_fields({})), Contains("version = 2;"));
+}
+
+TEST_CASE("schema: two names with one id, and an upcaster or a default of another type, are mistakes of the declaration") {
+  REQUIRE(stored_id_of("field12761") == stored_id_of("qty"));
+  CHECK_THROWS_WITH(with_fields({field<&cup::qty>("qty"), field<&cup::phone>("field12761")}), Contains(".stored_as(\"field127612\")"));
+  CHECK_NOTHROW(with_fields({field<&cup::qty>("qty"), field<&cup::phone>("field12761").stored_as("field127612")}));
+  CHECK_THROWS_WITH(field<&cup::qty>("qty").upcast_from<bool>([](bool) { return std::string(); }), Contains("the type of the member"));
+  CHECK_THROWS_WITH(field<&cup::qty>("qty").formerly_defaulted_to("many"), Contains("a value of the member"));
+}
+
+TEST_CASE("schema: two finders with one id get two, in whatever order they are declared") {
+  auto system = make_system();
+  auto& finders = system.contexts[cups].resource->finders;
+  finders[0].name = "qty";
+  finders[1].name = "field12761";
+  system.identify();
+  const auto ids = std::pair(finders[0].id, finders[1].id);
+  CHECK(ids.first != ids.second);
+  std::swap(finders[0], finders[1]);
+  system.identify();
+  CHECK(std::pair(finders[1].id, finders[0].id) == ids);
+}
+
+TEST_CASE("schema: a context cannot gain a key, lose its archive, or take over an event") {
+  auto changed = make_system();
+  changed.contexts[tallies].key_of = [](const value&) { return std::string(); };
+  changed.contexts[cups].archived = nullptr;
+  changed.contexts[tallies].events.push_back(changed.contexts[cups].events.back());
+  changed.contexts[cups].events.pop_back();
+  CHECK_THAT(refusal(the_system(), changed),
+             Contains("keyed_by") && Contains("Keep the function archived()") && Contains("'CupBroken' was recorded by context 'cup'"));
+}
+
+TEST_CASE("schema: given a message, a timer or a hold that waits, then its command cannot be removed yet") {
+  auto changed = make_system();
+  changed.contexts[cups].commands.clear();
+  system_builder names("names");
+  names.removed_types({"fillCup"});
+  changed.removed_types = std::move(names).build().removed_types;
+
+  const auto disk = make_memory_store();
+  hand writer(*disk);
+  auto r = hand::step(cups, 1, {made("010", 1)});
+  r.messages = {message_to(1, 1), message_to(1, 1, 5000)};
+  r.held = hold_of(1);
+  const auto put = writer.write(r);
+  CHECK_THROWS_WITH(check_schema(*disk->read(), changed), Contains("3 of 'fillCup' for 'cup'"));
+
+  r = hand::step(cups, 1, {});
+  r.consumed = {put->messages[0].ref, put->hold_ref()};
+  r.fired = {{5000, put->messages[1].ref.id}};
+  writer.write(r);
+  prepare(*disk, changed, partitions, the_history);
+  CHECK(verify(*disk, changed).faults == std::vector<std::string>());
+}
+
+TEST_CASE("schema: given a personal field that was removed, when a person is forgotten, then the journal no longer has it") {
+  const auto disk = make_memory_store();
+  hand writer(*disk);
+  writer.write(hand::step(cups, 1, {made("a secret", 1)}));
+  const record_type without(type_of<cup_made>(), {removed_field("phone"), field<&cup_made::qty>("qty")});
+  auto changed = make_system();
+  changed.contexts[cups].events.front().type = &without;
+  changed.views.clear();
+
+  const auto restored = make_memory_store();
+  eraser forgets(changed, {"cup/1"}, 1, {1, 1});
+  restore(*disk, *restored, changed, 2, {}, progress_to_stderr, &forgets);
+  for (const auto& [key, bytes] : by_record(*restored)) CHECK_THAT(bytes, !Contains("a secret"));
+}
+
+}  // namespace small::stored_schema_test
