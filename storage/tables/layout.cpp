@@ -115,19 +115,16 @@ std::size_t first_value_length(std::string_view key) {
   return text_length(end - 1);
 }
 
-// Stands in a row where its type's version would, which is never 0. FROZEN.
-constexpr std::uint64_t creation_time_follows = 0;
+// What follows a row's first varint, which has these bits below the row's version. FROZEN.
+constexpr unsigned row_has_sequence = 1, row_has_creation_time = 2, row_has_type_version = 4, row_flag_bits = 3;
 
 // Reads up to the fields. Returns the version of their type.
 std::uint16_t read_row_header(wire::reader& in, row_header& header) {
-  header.sequence = in.fixed64();
-  header.version = in.varint();
-  auto next = in.varint();
-  if (next == creation_time_follows) {
-    header.created.ms = wire::unzigzag(in.varint());
-    next = in.varint();
-  }
-  return static_cast<std::uint16_t>(next);
+  const auto first = in.varint();
+  header.version = first >> row_flag_bits;
+  if ((first & row_has_sequence) != 0) header.sequence = in.fixed64();
+  if ((first & row_has_creation_time) != 0) header.created.ms = wire::unzigzag(in.varint());
+  return (first & row_has_type_version) != 0 ? static_cast<std::uint16_t>(in.varint()) : std::uint16_t{1};
 }
 
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
@@ -160,13 +157,12 @@ std::uint64_t tail_number(std::string_view key) {
 }
 
 void encode_row(const row_header& header, const value& row, wire::writer& out) {
-  out.fixed64(header.sequence);
-  out.varint(header.version);
-  if (header.created.ms != 0) {
-    out.varint(creation_time_follows);
-    out.varint(wire::zigzag(header.created.ms));
-  }
-  out.varint(row.type().version);
+  const auto flags = (header.sequence != 0 ? row_has_sequence : 0U) | (header.created.ms != 0 ? row_has_creation_time : 0U) |
+                     (row.type().version != 1 ? row_has_type_version : 0U);
+  out.varint(header.version << row_flag_bits | flags);
+  if ((flags & row_has_sequence) != 0) out.fixed64(header.sequence);
+  if ((flags & row_has_creation_time) != 0) out.varint(wire::zigzag(header.created.ms));
+  if ((flags & row_has_type_version) != 0) out.varint(row.type().version);
   encode_fields(row.type(), row.data(), out);
 }
 
@@ -176,7 +172,10 @@ std::string encode_row(const row_header& header, const value& row) {
   return out.str();
 }
 
-void stamp_row(char* row, std::uint64_t sequence) noexcept { write_big_endian(row, __builtin_bswap64(sequence)); }
+void stamp_row(char* row, std::uint64_t sequence) noexcept {
+  while (static_cast<std::uint8_t>(*row) >= 0x80) ++row;
+  write_big_endian(row + 1, __builtin_bswap64(sequence));
+}
 
 row_header decode_row_header(std::string_view bytes) {
   wire::reader in(bytes);
@@ -364,7 +363,8 @@ idempotency_entry decode_idempotency(std::string_view bytes) {
 void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created) {
   append_head(item.changes, table_of(where), !row);
   item.changes.bytes(row_key(where, id));
-  if (row) item.changes.delimited([&] { encode_row({0, version, created}, row, item.changes); });
+  const std::uint64_t sequence = where.view ? 0 : 1;  // room for stamp_row()
+  if (row) item.changes.delimited([&] { encode_row({sequence, version, created}, row, item.changes); });
 }
 
 bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b) {
