@@ -231,10 +231,11 @@ json books_report(services& shared) {
     broken = broken || seen.books[i].broken + seen.books[i].groups_broken > 0;
   }
   const auto committed = shared.journal.durable();
+  const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
   return {{"status", status_of(balanced, broken)},
-          {"upTo", seen.position - 1},
+          {"upTo", position - 1},
           {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at, time_form::rfc3339))},
-          {"behind", committed - std::min(committed, seen.position)},
+          {"behind", committed - std::min(committed, position)},
           {"pendingSeconds", shared.settings.books_pending.count()},
           {"books", std::move(books)}};
 }
