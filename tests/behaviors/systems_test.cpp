@@ -53,6 +53,25 @@ std::vector<scalar> samples(const field_spec& f, std::set<std::string>& texts) {
   return some;
 }
 
+/// Sets the field to its sample number `n`, or to the last. A list gets `n` items. Returns how many samples there are.
+std::size_t set_sample(const field_spec& f, void* object, std::size_t n, std::set<std::string>& texts) {
+  if (!f.has_parts()) {
+    const auto all = samples(f, texts);
+    REQUIRE_FALSE(all.empty());
+    const auto& s = all[std::min(n, all.size() - 1)];
+    f.set(object, s);
+    REQUIRE(f.get(object) == s);
+    return all.size();
+  }
+  void* const parts = f.reset(object);
+  std::size_t count = 2;
+  if (f.kind == field_kind::record)
+    for (const auto& part : f.parts) count = std::max(count, set_sample(part, parts, n, texts));
+  for (std::size_t i = 0; f.kind == field_kind::list && i < n; ++i)
+    count = std::max(count, 1 + set_sample(f.parts.front(), f.append(parts), i, texts));
+  return count;
+}
+
 void comes_back(const record_type& type, const void* object, const type_catalog& types) {
   std::string bytes;
   encode_value(value(type, type.copy(object)), bytes);
@@ -122,15 +141,12 @@ TEST_CASE("systems: every record comes back from its bytes with each value that 
       std::set<std::string> texts;
       const auto full = type->make();
       for (const auto& f : type->fields) {
-        const auto all = samples(f, texts);
-        REQUIRE_FALSE(all.empty());
-        for (const auto& s : all) {
+        for (std::size_t n = 0, count = 1; n < count; ++n) {
           const auto one = type->make();
-          f.set(one.get(), s);
-          REQUIRE(f.get(one.get()) == s);
+          count = set_sample(f, one.get(), n, texts);
           check(*type, one.get(), types);
         }
-        f.set(full.get(), all[std::min<std::size_t>(1, all.size() - 1)]);
+        set_sample(f, full.get(), 1, texts);
       }
       check(*type, full.get(), types);
     }
