@@ -75,6 +75,39 @@ verb verb_of(method m) noexcept {
   }
 }
 
+// A request may be repeated after an upgrade, so its fingerprint must not depend on the order of the declaration.
+std::vector<const field_spec*> by_stored_name(const field_list& fields) {
+  std::vector<const field_spec*> all;
+  all.reserve(fields.size());
+  for (const auto& f : fields) all.push_back(&f);
+  std::ranges::sort(all, {}, &field_spec::stored_name);
+  return all;
+}
+
+void add_value(std::string& asked, const field_spec& f, const scalar& s);
+
+// `defaults`: an object with the fields that a request without any has. Null: they have their stored defaults.
+void add_fields(std::string& asked, const field_list& fields, const void* object, const void* defaults) {
+  for (const auto* const f : by_stored_name(fields)) {
+    const auto s = f->get(object);
+    if (s == (defaults != nullptr ? f->get(defaults) : f->stored_default)) continue;
+    wire::put_bytes(asked, f->stored_name);
+    add_value(asked, *f, s);
+  }
+  wire::put_bytes(asked, {});
+}
+
+void add_value(std::string& asked, const field_spec& f, const scalar& s) {
+  wire::put_varint(asked, s.index());
+  if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && f.kind == field_kind::literal)
+    return wire::put_varint(asked, to_number(stored_id_of(f, *position)));
+  const auto* const inner = std::get_if<nested>(&s);
+  if (inner == nullptr) return wire::put_bytes(asked, ordered_key(s));
+  if (f.kind == field_kind::record) return add_fields(asked, f.parts, inner->object, nullptr);
+  wire::put_varint(asked, inner->size());
+  for (std::size_t i = 0; i < inner->size(); ++i) add_value(asked, f.parts.front(), f.parts.front().get(inner->holder_at(i)));
+}
+
 void add_unkept_texts(std::string& asked, const field_list& fields, const json& object);
 
 void add_unkept_texts(std::string& asked, const field_spec& f, const json& sent) {
@@ -85,12 +118,12 @@ void add_unkept_texts(std::string& asked, const field_spec& f, const json& sent)
 }
 
 void add_unkept_texts(std::string& asked, const field_list& fields, const json& object) {
-  for (const auto& f : fields) {
-    if (f.keep == nullptr && !f.has_parts()) continue;
-    auto names = f.aliases;
-    names.push_back(f.name);
+  for (const auto* const f : by_stored_name(fields)) {
+    if (f->keep == nullptr && !f->has_parts()) continue;
+    auto names = f->aliases;
+    names.push_back(f->name);
     for (const auto name : names)
-      if (const auto at = object.find(name); at != object.end()) add_unkept_texts(asked, f, *at);
+      if (const auto at = object.find(name); at != object.end()) add_unkept_texts(asked, *f, *at);
   }
 }
 
@@ -98,10 +131,11 @@ void add_unkept_texts(std::string& asked, const field_list& fields, const json& 
 // default was sent. Of a text that is not kept as it was sent, the text that was sent, too.
 std::string what_is_asked(const command_request& command, const json& body) {
   std::string asked;
-  wire::put_varint(asked, command.context);
+  const auto& type = command.command.type();
+  wire::put_bytes(asked, type.stored_name);
   wire::put_varint(asked, command.id.value_or(0));
-  encode_value(command.command, asked);
-  add_unkept_texts(asked, command.command.type().fields, body);
+  add_fields(asked, type.fields, command.command.data(), type.has_former_default ? type.make_request().get() : nullptr);
+  add_unkept_texts(asked, type.fields, body);
   return asked;
 }
 

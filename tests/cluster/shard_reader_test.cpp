@@ -278,9 +278,17 @@ TEST_CASE("shard reader: a query is read as it was written, and one that names w
     CHECK((read.request.offset == 1 && read.request.limit == 2 && read.request.after == 3 && read.request.scan_limit == 4));
     CHECK(read.request.sort == std::vector<sort_key>{{0, true}, {{}, false}, {{}, true, true}});
   }
-  for (const page_query& wrong : {page_query{{false, 99}, {}}, page_query{{true, 99}, {}}, page_query{{}, {0, 1, {{99, false}}}}}) {
+  auto newer = system;
+  newer.views[0].name = newer.contexts[0].resource->finders[0].name = "new";
+  newer.identify();
+  auto fields = system.contexts[0].state->fields;
+  std::move(fields[0]).stored_as("new");
+  const record_type row(*system.contexts[0].state, fields);
+  newer.contexts[0].resource->row = &row;
+  const page_query by_finder{{}, {}, newer.contexts[0].resource->finders.data(), {std::string_view("ann")}};
+  for (const page_query& wrong : {by_finder, page_query{{true, 0}, {}}, page_query{{}, {0, 1, {{0, false}}}}}) {
     std::string bytes;
-    put_page_query(bytes, wrong, system);
+    put_page_query(bytes, wrong, newer);
     wire::reader in(bytes);
     CHECK_THROWS_AS(read_page_query(in, system), decode_error);
   }

@@ -144,8 +144,8 @@ TEST_CASE("record: given a record of a conversation that another began, or of no
 TEST_CASE("record: given a message of the same sender, conversation and trace, then these take no bytes") {
   const auto alone = encode_body(cup_1_with({}), the_types()).size();
   const auto with_message = encode_body(cup_1_with({to_cup_2()}), the_types()).size();
-  const auto payload = std::string_view("fillCup").size() + 1 + 1 + 1 + 2;  // name and its length, version, length, a field
-  CHECK(with_message - alone == payload + 7);                               // part, flags, partition, address of three, causation
+  const auto payload = std::string_view("fillCup").size() + 1 + 1 + 1 + 3;  // name and its length, version, length, a field
+  CHECK(with_message - alone == payload + 8);                               // part, flags, partition, address of four, causation
 }
 
 TEST_CASE("record: given a message outside of a record, then it comes back with its own number") {
