@@ -13,7 +13,6 @@ namespace {
 
 // Index keys begin with a value, not with their owner, so clearing walks the whole index. Passing over a key costs little.
 constexpr std::uint64_t keys_examined_per_erased = 16;
-// A view's step also takes as many records as were appended since the last one, or it might never catch up. This bounds that.
 constexpr std::uint64_t catching_up_factor_max = 8;
 
 // First byte of build_state::next while clearing: the table that the rest is a key of.
@@ -29,10 +28,21 @@ bool is_entry_of(const derived_ref& what, std::string_view index_key) {
 build::build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types)
     : state_(std::move(from)), declared_(catalog.find(state_.of)), store_(s), types_(types) {}
 
+// The journal and the index grow while they are walked. A step of a fixed size might never reach their end.
+std::uint64_t build::with_growth(std::uint32_t size) {
+  const auto end = next_sequence(*store_.read());
+  const auto appended = end - journal_end_.value_or(end);
+  journal_end_ = end;
+  return std::min(size + appended, size * catching_up_factor_max);
+}
+
 commit_item build::step(std::uint32_t size) {
   commit_item item;
   const bool removes = state_.phase == build_phase::removing;
-  state_ = state_.phase != build_phase::filling ? clear(item, size) : state_.of.finder ? fill_index(item, size) : fill_view(item, size);
+  if (state_.phase != build_phase::filling)
+    state_ = clear(item, with_growth(size));
+  else
+    state_ = state_.of.finder ? fill_index(item, size) : fill_view(item, with_growth(size));
   state_.failed = false;
   item.meta.emplace_back(state_.of.key(), removes && finished() ? std::string() : state_.encode());
   return item;
@@ -46,7 +56,7 @@ commit_item build::note_failure() {
 }
 
 // Commands already write entries of a changed finder's new declaration. Erasing those too is harmless: filling writes them again.
-build_state build::clear(commit_item& item, std::uint32_t size) const {
+build_state build::clear(commit_item& item, std::uint64_t size) const {
   auto state = state_;
   const auto where = state.of.collection;
   const auto rows = collection_prefix(where);
@@ -78,14 +88,13 @@ build_state build::clear(commit_item& item, std::uint32_t size) const {
   return state;
 }
 
-build_state build::fill_view(commit_item& item, std::uint32_t size) {
+build_state build::fill_view(commit_item& item, std::uint64_t size) {
   auto view = std::move(view_);  // an exception discards it, with the changes of this step
   if (!view) view = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
   auto state = state_;
   const auto now = store_.read();
   state.total = next_sequence(*now) - 1;
-  const auto appended = state.total - std::min(state.total, state_.total);
-  auto left = std::min(size + appended, size * catching_up_factor_max);
+  auto left = size;
   for (journal_reader log(*now, view->position()); left > 0;) {
     const auto raw = log.next();
     if (!raw) break;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/projection.hpp"
@@ -21,22 +22,24 @@ class build {
   const build_state& state() const noexcept { return state_; }
   bool finished() const noexcept { return state_.phase == build_phase::complete; }
 
-  /// The next step, of about `size` records, rows or entries. It must be committed before the next call.
+  /// The next step, of `size` records, rows or entries; up to eight times that under load. It must be committed before the next call.
   /// Throws what the store or a projection throws; then nothing has changed, and the step may be tried again.
   commit_item step(std::uint32_t size);
   /// After step() threw: the commit that tells readers and operators so.
   commit_item note_failure();
 
  private:
-  build_state clear(commit_item& item, std::uint32_t size) const;
-  build_state fill_view(commit_item& item, std::uint32_t size);
+  std::uint64_t with_growth(std::uint32_t size);
+  build_state clear(commit_item& item, std::uint64_t size) const;
+  build_state fill_view(commit_item& item, std::uint64_t size);
   build_state fill_index(commit_item& item, std::uint32_t size) const;
 
   build_state state_;
   const derived_catalog::entry* declared_;  // null: it is being removed
   const store& store_;
   const type_catalog& types_;
-  std::unique_ptr<projection> view_;  // while a view is filling
+  std::optional<std::uint64_t> journal_end_;  // at the last step
+  std::unique_ptr<projection> view_;          // while a view is filling
 };
 
 }  // namespace crema::storage

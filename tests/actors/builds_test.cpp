@@ -38,7 +38,13 @@ actors::runtime_settings small_steps(std::uint32_t size = step_size) {
 
 class office : public stepped_node {
  public:
-  explicit office(const edition& e, disk_ptr disk = nullptr) : stepped_node(declaration(e), small_steps(), std::move(disk)) {}
+  /// It takes commands. The first step of a build is queued, and not committed.
+  explicit office(const edition& e, disk_ptr disk = nullptr, std::uint32_t size = step_size)
+      : stepped_node(declaration(e), small_steps(size), std::move(disk)) {
+    round();
+    run_actors();
+    REQUIRE(node().ready());
+  }
 
   static place order_of(std::int64_t amount) { return compose<place>(buyer{"ann"}, price{amount}); }
   /// Lets the actors run, then commits once. False: there was nothing to commit.
@@ -145,9 +151,9 @@ TEST_CASE("builds: given ten orders, when a second view is added to a context, t
 }
 
 TEST_CASE("builds: while a view is built, the node is ready, the context's other view is current, and operators see the progress") {
-  stepped_node n(declaration({.sales = true}), small_steps(1), data_of({}));
+  office n({.sales = true}, data_of({}), 1);
   const auto ordered = n.send("order", {}, office::order_of(7));
-  while (!n.view_row<ticket>(0, old_orders + 1)) REQUIRE((n.run_actors(), n.commit()));
+  while (!n.view_row<ticket>(0, old_orders + 1)) REQUIRE(n.round());
   CHECK(ordered->ok());
   CHECK(n.node().ready());
 
@@ -205,7 +211,7 @@ TEST_CASE("builds: a view and a finder that come back have what happened meanwhi
   const edition all{.orders_by = search::by_price, .sales = true};
   const auto before = data_of(all);
   bool was_removed = false;
-  for (int rounds = 3; !was_removed; ++rounds) {
+  for (int rounds = 1; !was_removed; ++rounds) {
     CAPTURE(rounds);
     const disk_ptr disk = copy_of(*before);
     {
@@ -281,8 +287,6 @@ TEST_CASE("builds: given a crash after any commit of any kind of build, then rea
 
 TEST_CASE("builds: given a builder that is killed while its step waits for the disk, then its successor does not repeat that step") {
   office n({.sales = true, .wider_rows = true}, data_of({.sales = true}));
-  n.round();
-  n.run_actors();
   REQUIRE(n.node().add_fault({{"target", "builder"}, {"kind", "crash"}, {"count", 1}}));
   n.advance_without_disk(milliseconds(100));
   CHECK(n.shared().board.all().at("builder").restarts == 1);
@@ -293,7 +297,7 @@ TEST_CASE("builds: given a builder that is killed while its step waits for the d
 
 TEST_CASE("builds: a restart goes on where the build was, and a step takes runtime.buildStepSize records or rows") {
   const edition next{.orders_by = search::by_price, .sales = true};
-  const auto disk = after_rounds(5, next, data_of({}));  // one commit to begin, then two steps of each
+  const auto disk = after_rounds(4, next, data_of({}));  // two steps of each
   office n(next, disk);
   REQUIRE(n.builds().size() == 2);
   for (const auto& b : n.builds()) CHECK((b.done == 2 * step_size && b.total == old_orders));
@@ -372,28 +376,35 @@ TEST_CASE("builds: a step that waits for its confirmation when the build ends is
                                }}};
     return s;
   };
-  bool was_pending = false;
-  for (int rounds = 0; rounds < 12; ++rounds) {
-    CAPTURE(rounds);
-    stepped_node old(testing::test_system(), small_steps());
-    const testing::fault refused("replied:undone");
-    (void)old.ask("account", {}, testing::transfer{5, "kept", "cash"});
-    old.send("account", {}, testing::transfer{100, "undone", "cash"});
-    old.advance(milliseconds(1000));
-    old.stop();
+  stepped_node old(testing::test_system(), small_steps());
+  old.run_until_idle();
+  for (int i = 0; i < 5; ++i) REQUIRE_FALSE(old.ask("account", {}, testing::transfer{1, "kept", "cash"}).refused);
+  const testing::fault refused("replied:undone");
+  old.send("account", {}, testing::transfer{100, "undone", "cash"});
+  old.advance(milliseconds(1000));
+  old.stop();
 
-    stepped_node n(with_bookings(), small_steps(100), old.disk());
+  bool was_pending = false;
+  for (int head_start = 0; !was_pending; ++head_start) {
+    CAPTURE(head_start);
+    stepped_node n(with_bookings(), small_steps(1), copy_of(*old.disk()));
     n.run_actors();
     n.commit();
-    const auto slow = n.send("account", {}, testing::transfer{2, "kept", "cash"});
-    for (int i = 0; i < rounds; ++i) n.coordinator().try_run_once();
-    while (!storage::unfinished_builds(*n.disk()->read()).empty()) n.commit() || n.step();
-    was_pending = was_pending || !slow->done();
+    n.run_actors();
+    const auto is_built = [&] { return storage::unfinished_builds(*n.disk()->read()).empty(); };
+    const auto commit_each_step = [&] { REQUIRE((n.commit() || n.step())); };
+    for (int i = 0; i < 2 * head_start; ++i) commit_each_step();
+    REQUIRE_FALSE(is_built());
+    n.send("account", {}, testing::transfer{2, "kept", "cash"});
+    while (!is_built()) commit_each_step();
+    const auto checkpoint = testing::table_of(*n.disk(), table::meta).at(storage::checkpoint_key(n.system().views[0].resource.id.id));
+    wire::reader in(checkpoint);
+    in.varint();
+    was_pending = in.varint() > 0;
     n.advance(milliseconds(50));
     CHECK(n.view_row<testing::statement>(0, 1)->sum == 7);
     check_at_rest(n);
   }
-  CHECK(was_pending);
 }
 
 TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a build under way, and before it has begun") {
@@ -422,7 +433,7 @@ TEST_CASE("builds: verify, a restore and a rebuild of the views are right with a
 TEST_CASE("builds: verify finds what is missing in the part of a view or an index that is built already") {
   const edition next{.orders_by = search::by_price, .sales = true};
   const auto before = data_of({});
-  const auto half = after_rounds(5, next, copy_of(*before));
+  const auto half = after_rounds(4, next, copy_of(*before));
   for (const auto t : {table::views, table::index})
     for (const auto& key : keys_of(*half, t)) {
       if (keys_of(*before, t).contains(key)) continue;

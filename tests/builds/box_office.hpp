@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -14,6 +15,10 @@ struct buyer {
   std::string buyer;
   static field_list fields() { return {field<&buyer::buyer>("buyer").must()}; }
 };
+struct payer {
+  std::optional<std::string> buyer;  // so that a sum can leave it out
+  static field_list fields() { return {field<&payer::buyer>("buyer")}; }
+};
 struct price {
   std::int64_t price = 0;
   static field_list fields() { return {field<&price::price>("price").must()}; }
@@ -21,6 +26,10 @@ struct price {
 struct total {
   std::int64_t total = 0;
   static field_list fields() { return {field<&total::total>("total")}; }
+};
+struct tax {
+  std::int64_t tax = 0;
+  static field_list fields() { return {field<&tax::tax>("tax")}; }
 };
 struct flag {
   bool flag = false;
@@ -38,14 +47,14 @@ struct canceled : event<"Canceled", buyer, price> {};
 inline result<outcome> decide(const order&, const place& c, const given&) { return record_event(compose<placed>(c)); }
 inline result<outcome> decide(const order&, const reprice& c, const given&) { return record_event(compose<repriced>(c)); }
 inline result<outcome> decide(const order& o, const cancel&, const given&) { return record_event(compose<canceled>(o)); }
-inline void evolve(order& o, const canceled&) { o.flag = true; }
+inline void evolve(order& o, const canceled& e) { o = compose<order>(e, flag{true}); }
 inline bool archived(const order& o) { return o.flag; }
 
 /// One for each order that stands. flag: an earlier ticket has the same price (only with `compares_prices`).
 struct ticket : state<"ticket", buyer, price, flag> {};
 /// One for each order, with the buyer's running total.
-struct sale : state<"sale", buyer, price, total> {};
-struct wider_sale : state<"sale", flag, total, price, buyer> {};
+struct sale : state<"sale", payer, price, total> {};
+struct wider_sale : state<"sale", tax, total, price, payer> {};
 
 struct edition {
   enum class search : std::uint8_t { none, by_price, by_buyer };
@@ -67,10 +76,10 @@ void declare_sales(system_builder& s, const edition& e) {
   const auto add = [e](rows<Row>& all, const std::string& who, std::int64_t amount) {
     if (amount == e.throws_at_price) throw std::runtime_error("this price is not expected");
     const auto before = all.last("findByBuyer", {std::string_view(who)});
-    all.append(compose<Row>(buyer{who}, price{amount + e.fee}, total{(before ? before->total : 0) + amount + e.fee}, flag{}));
+    all.append(compose<Row>(payer{who}, price{amount + e.fee}, total{(before ? before->total : 0) + amount + e.fee}, tax{}));
   };
   auto view = s.view<Row>("office", "sale", "sales");
-  view.version(e.version).finder("findByBuyer", &buyer::buyer).sum("sumByBuyer", "findByBuyer");
+  view.version(e.version).finder("findByBuyer", &payer::buyer).sum("sumByBuyer", "findByBuyer");
   view.template on<placed>([add](rows<Row>& all, const placed& p, const event_meta&) { add(all, p.buyer, p.price); });
   if (e.takes_cancellations)
     view.template on<canceled>([add](rows<Row>& all, const canceled& c, const event_meta&) { add(all, c.buyer, -c.price); });

@@ -41,7 +41,7 @@ def order(node, price, buyer="ann", times=1):
 
 
 def await_revenue(node, expected):
-    wait_until(lambda: (a := node.get(SUM)).ok and a.json()["_embedded"]["sales"][0]["price"] == expected, 60, f"a revenue of {expected}")
+    wait_until(lambda: (a := node.get(SUM)).ok and a.json()[0]["price"] == expected, 60, f"a revenue of {expected}")
 
 
 def await_failed_build(node, path):
