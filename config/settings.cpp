@@ -313,7 +313,7 @@ void bind_feed(const binder& bind, feed::feed_settings& s) {
        "A batch of GET /events?group= that is not acknowledged within this time is given out again.");
   bind(s.groups_max, "feed.groupsMax", integer(1, 100000), "Consumer groups. Above it, a new one is refused (409, POLICY_VIOLATION).");
   bind(s.aliases, "kafka.aliases", list("NAME=TOPIC", is_assignment),
-       "More names for topics: orders=cafeteria.order. With /1, /2, /4 or /16 behind it, the alias has so many partitions in each shard "
+       "More names for topics: orders=shop.order. With /1, /2, /4 or /16 behind it, the alias has so many partitions in each shard "
        "instead of 8.");
   bind(s.members_max, "kafka.membersMax", integer(1, 1000), "Members of one group. Above it: GROUP_MAX_SIZE_REACHED.");
   bind(s.member_bytes_max, "kafka.memberBytesMax", integer(kib, mib, "bytes"),

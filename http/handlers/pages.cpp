@@ -1,5 +1,6 @@
 #include "http/handlers/pages.hpp"
 
+#include "base/text/program_name.hpp"
 #include "core/currency_codes.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
@@ -70,6 +71,7 @@ pages::pages(const server_settings& settings, std::string_view system) : compres
   for (const auto& f : settings.pages) {
     if (f.name == index_name) {
       index_ = with_value(std::string(f.plain), "data-system=\"", system);
+      index_ = with_value(index_, "data-program=\"", program_name());
       index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
       index_ = with_value(index_, "data-currency=\"", settings.currency);
       index_ = with_value(index_, "data-heartbeat-ms=\"", std::to_string(settings.event_heartbeat_ms));

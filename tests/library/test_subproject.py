@@ -65,7 +65,7 @@ def test_a_subproject_leaves_the_users_build_alone(repository, way):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("way, generator", zip(WAYS, ("Ninja", "Unix Makefiles")))
+@pytest.mark.parametrize("way, generator", zip(WAYS, ("Unix Makefiles", "Ninja")))
 def test_a_subproject_builds_passes_its_tests_and_serves(repository, way, generator):
     environment = depend_by(way, repository)
     before = sources_of(repository)

@@ -83,7 +83,7 @@ def test_the_program_has_the_allocator_and_the_paced_sync(followed):
 def test_the_program_has_the_generic_pages_and_no_others(followed):
     followed.type("build/tickets serve", "")
     page = requests.get(f"http://{followed.address}/ui/console", timeout=10).text
-    assert 'data-system="tickets"' in page
+    assert 'data-program="tickets" data-system="tickets"' in page
     script = requests.get(f"http://{followed.address}" + re.search(r'src="(/ui/[^"]+\.js)"', page)[1], timeout=10)
     assert script.status_code == 200 and '"barista"' not in script.text
     followed.type("kill $(cat data/lock)", "")

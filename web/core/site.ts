@@ -6,6 +6,9 @@ const written: DOMStringMap = isInBrowser ? document.documentElement.dataset : {
 /** "" or "/cafeteria": what stands before every path of the node. */
 export const prefix = isInBrowser ? new URL("..", import.meta.url).pathname.replace(/\/$/, "") : "";
 
+/** The executable, for commands that a page suggests. */
+export const programName = written.program || "crema";
+
 export const systemName = written.system ?? "";
 
 /** The setting shop.currency. Empty: there is none. */

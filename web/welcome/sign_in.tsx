@@ -3,12 +3,12 @@
 import { Problem } from "../core/node";
 import { place } from "../core/router";
 import { session, signInNeeded, signInWithToken } from "../core/session";
-import { prefix } from "../core/site";
+import { prefix, programName } from "../core/site";
 import { Form, type Values } from "../parts/form";
 import { say } from "./texts";
 import "./sign_in.css";
 
-const tokenCommand = "crema token ./secrets --role customer --claim phoneNumber=01012345678";
+const tokenCommand = `${programName} token ./secrets --role customer --claim phoneNumber=01012345678`;
 
 // Why a token does not count belongs beside the field, whatever the node says it is about.
 async function signIn({ token }: Values): Promise<void> {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "app/commands/system_catalog.hpp"
+#include "app/new/new_repository.hpp"
 #include "base/text/program_name.hpp"
 #include "tests/app/cli/canned_node.hpp"
 #include "tests/support/environment_variable.hpp"
@@ -36,6 +37,8 @@ outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
   actions does;
   does.systems = {"cafeteria", "hotel"};
   does.version = "crema " CREMA_VERSION;
+  does.own_commands = {new_repository_command()};
+  does.own_commands.front().run = nullptr;  // no test writes a repository
   does.settings = [](const std::string&) { return config::runtime_settings(); };
   does.serve = [&](const serve_options& o) {
     if (what != nullptr) what->serve = o;

@@ -3,6 +3,7 @@
 import { duration, number } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { request } from "../../core/node";
+import { programName } from "../../core/site";
 import { Act, Sure } from "../../parts/act";
 import { Shown } from "../../parts/shown";
 import { Head, Wide } from "../../parts/table";
@@ -201,8 +202,12 @@ function Alone() {
     <div class="card alone">
       <h2>{say("alone")}</h2>
       <p>{say("whyMore")}</p>
-      <p>{say("tryIt")}</p>
-      <Copied text="./run.sh --cluster 3" />
+      {programName === "crema" && (
+        <>
+          <p>{say("tryIt")}</p>
+          <Copied text="./run.sh --cluster 3" />
+        </>
+      )}
       <p class="muted">{say("forReal")}</p>
     </div>
   );

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { duration, number } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { request } from "../../core/node";
+import { programName } from "../../core/site";
 import { Act } from "../../parts/act";
 import { useDeclaration } from "../../parts/declared";
 import { Form, type Values } from "../../parts/form";
@@ -140,7 +141,7 @@ function Off() {
     <section class="card">
       <h2>{say("off")}</h2>
       <p>{say("offHow")}</p>
-      <pre>crema serve --set faults.enabled=true --set http.managementToken=drill</pre>
+      <pre>{programName} serve --set faults.enabled=true --set http.managementToken=drill</pre>
       <p>{say("offThen")}</p>
     </section>
   );
