@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "core/codec.hpp"
+#include "core/schema.hpp"
 
 namespace crema {
 
@@ -24,6 +25,29 @@ std::uint64_t factor_of(std::uint64_t number) noexcept {
 
 void put_signed(std::string& out, std::uint64_t v) { wire::put_varint(out, wire::zigzag(static_cast<std::int64_t>(v))); }
 std::uint64_t read_signed(wire::reader& in) { return static_cast<std::uint64_t>(wire::unzigzag(in.varint())); }
+
+// Each number differs from the others, whatever the order of the fields.
+void fill_sample(const field_spec& f, void* object) {
+  const std::int64_t n = to_number(f.id) + 1;
+  if (f.kind == field_kind::integer) f.set(object, n % f.member_max + 1);
+  if (f.kind == field_kind::decimal) f.set(object, decimal{n});
+  if (f.kind == field_kind::boolean) f.set(object, true);
+  if (f.kind == field_kind::list) fill_sample(f.parts.front(), f.append(f.reset(object)));
+  if (f.kind == field_kind::record)
+    for (void* const record = f.reset(object); const auto& part : f.parts) fill_sample(part, record);
+}
+
+// Functions cannot be compared. What they return for a sample shows the sign, and which members they take.
+std::string definition_of(const book_entry& e) {
+  const auto sample = e.event->make();
+  for (const auto& f : e.event->fields) fill_sample(f, sample.get());
+  auto text = std::string(e.event->stored_name) + " " + conversions_of(*e.event);
+  try {
+    text += " " + std::to_string(e.amount(sample.get()));
+    if (e.number) text += " " + std::to_string(e.number(sample.get()));
+  } catch (const std::exception&) { text += " refuses the sample"; }
+  return text;
+}
 
 }  // namespace
 
@@ -103,12 +127,12 @@ std::uint64_t book_sums::fingerprint(std::size_t place) const {
   return sum;
 }
 
-// What the sums are of: a declaration that counts other events, or on other sides, has to begin anew.
+// What the sums are of: a declaration that counts other events, on other sides or by other amounts has to begin anew.
 std::string book_sums::names() const {
   std::string all;
   for (const auto& b : declared_) {
     all.append(b.name);
-    for (const auto& e : b.entries) all.append(e.side == book_side::left ? "<" : ">").append(e.event->name);
+    for (const auto& e : b.entries) all.append(e.side == book_side::left ? "<" : ">").append(definition_of(e));
     all.push_back(';');
   }
   return all;

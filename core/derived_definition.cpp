@@ -13,7 +13,7 @@ std::string definition_of(const view_declaration& view) {
   std::set<std::string> lines{"row version " + std::to_string(row.version)};
   for (const auto& f : row.fields) lines.insert(schema_of(f));
   for (const auto key : row.removed_keys) lines.insert("without " + std::string(key));
-  for (const auto& p : view.projections) lines.insert("takes " + std::string(p.event->stored_name));
+  for (const auto& p : view.projections) lines.insert("takes " + std::string(p.event->stored_name) + ": " + conversions_of(*p.event));
   auto text = view.name + " version " + std::to_string(view.version);
   for (const auto& line : lines) text += '\n' + line;
   return text;

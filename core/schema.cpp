@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -162,6 +163,7 @@ class schema_comparison {
   explicit schema_comparison(const system_declaration& system) : system_(system) {}
 
   std::vector<std::string> with(const schema_json& stored) && {
+    note_keys(stored);
     for (const auto& [name, context] : stored.at("contexts").items()) compare_context(name, context, stored.at("contexts"));
     compare_types(stored.at("types"));
     return std::move(reasons_);
@@ -169,6 +171,22 @@ class schema_comparison {
 
  private:
   void refuse(std::string reason) { reasons_.push_back(std::move(reason)); }
+
+  void note_keys(const schema_json& part) {
+    if (!part.is_object()) return;
+    for (const auto& [key, inner] : part.items()) {
+      if (inner.contains("kind")) stored_keys_.insert(key);
+      note_keys(inner);
+    }
+  }
+
+  // was_default() is meant for fields that were stored before. A part that they share may join other records, and keeps its default.
+  void check_new_field(const std::string& record, const field_spec& f) {
+    if (f.kind != field_kind::literal || !f.has_former_default || f.has_declared_default || stored_keys_.contains(f.stored_key())) return;
+    refuse("Field " + said(record + "." + std::string(f.name)) + " is new, and was_default() would give it to old records as " +
+           said(f.literals[static_cast<std::size_t>(std::get<std::int64_t>(f.stored_default))]) +
+           ". Say what they have: .formerly_defaulted_to(" + in_source(f.literals.front()) + ")");
+  }
 
   void refuse_reuse(const std::string& what, const std::string& line) {
     refuse(what + " was removed, and its stored name cannot be used again. Declare it as removed; for a new one, add " + line);
@@ -254,6 +272,7 @@ class schema_comparison {
       else
         compare_field(record + "." + std::string(found.present->name), found, old, scratch);
     }
+    for (const auto& f : fields) check_new_field(record, f);
     for (const auto& [name, keys] : missing) refuse_missing(record, name, keys, fields, stored);
   }
 
@@ -325,8 +344,20 @@ class schema_comparison {
   }
 
   const system_declaration& system_;
+  std::set<std::string> stored_keys_;  // of the fields of all records
   std::vector<std::string> reasons_;
 };
+
+void add_conversions(const std::string& record, const field_list& fields, std::span<const std::string_view> removed,
+                     std::set<std::string>& all) {
+  for (const auto key : removed) all.insert(record + " without " + std::string(key));
+  for (const auto& f : fields) {
+    const auto path = record + "." + f.stored_key();
+    if (!f.former_types.empty()) all.insert(path);
+    for (const auto& l : std::span(f.stored_literals).subspan(f.literals.size())) all.insert(path + " without " + std::string(l.name));
+    add_conversions(path, f.parts, f.removed_parts, all);
+  }
+}
 
 // The names of one scope.
 class id_scope {
@@ -379,6 +410,7 @@ std::string schema_of(const system_declaration& system) {
       j = {{"state", describe_record(*c.state)},
            {"stateName", c.state->stored_name},
            {"keyed", c.key_of != nullptr},
+           {"placed", c.home_of != nullptr},
            {"archives", c.archived != nullptr}};
     for (const auto& h : c.events) types[std::string(h.type->stored_name)]["recordedBy"] = c.stored_name;
   }
@@ -388,6 +420,21 @@ std::string schema_of(const system_declaration& system) {
 std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system) try {
   return schema_comparison(system).with(schema_json::parse(stored_schema));
 } catch (const schema_json::exception& e) { throw decode_error(std::string("the stored schema cannot be read: ") + e.what()); }
+
+std::vector<std::string> contexts_placed_otherwise(std::string_view stored_schema, const system_declaration& system) {
+  const auto stored = schema_json::parse(stored_schema).at("contexts");
+  std::vector<std::string> names;
+  for (const auto& c : system.contexts)
+    if (const auto old = stored.find(c.stored_name); c.state != nullptr && old != stored.end() && old->contains("placed"))
+      if (old->at("placed") != static_cast<bool>(c.home_of)) names.push_back(c.name);
+  return names;
+}
+
+std::string conversions_of(const record_type& type) {
+  std::set<std::string> all{"version " + std::to_string(type.version)};
+  add_conversions({}, type.fields, type.removed_keys, all);
+  return listed(all, ", ", std::identity());
+}
 
 std::string mistake_in_stored_names(const system_declaration& system) {
   std::string mistake;

@@ -19,6 +19,13 @@ std::string schema_of(const system_declaration& system);
 /// Empty: the data mean the same. Throws decode_error if the text is not a schema.
 std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system);
 
+/// The contexts that have gained or lost placed_by or lives_with. In several shards, their aggregates would be looked for elsewhere.
+std::vector<std::string> contexts_placed_otherwise(std::string_view stored_schema, const system_declaration& system);
+
+/// The declared changes by which stored records of the type read differently than before: its version, upcasters, removed fields and
+/// replaced literals. What was derived from such records has to be derived again. A new or renamed field is not among them.
+std::string conversions_of(const record_type& type);
+
 /// Two names that would be stored under one id, with the line that mends it. Empty: there are none.
 std::string mistake_in_stored_names(const system_declaration& system);
 

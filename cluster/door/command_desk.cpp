@@ -87,7 +87,8 @@ void command_desk::pass_on(std::uint64_t number) {
   request.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, w->deadline_ms - time_.steady_ms()));
   const auto oldest_open = waiting_.oldest();
   lock.unlock();
-  if (!to.here) return send_(to.node, encode(forwarded_command{{life_, number}, to.term, oldest_open, std::move(request)}));
+  const auto context = types_.contexts[request.context];
+  if (!to.here) return send_(to.node, encode(forwarded_command{{life_, number}, to.term, oldest_open, std::move(request), context}));
   to.here->ask(std::move(request), [weak = weak_from_this(), number, term = to.term](command_answer a) {
     if (const auto self = weak.lock()) self->take_answer(number, term, std::move(a));
   });
@@ -138,10 +139,10 @@ void command_desk::receive(const std::string& node, std::string_view message) {
   if (command.unreadable.empty()) {
     auto& r = command.request;
     if (!r.idempotency) throw decode_error("a door sent a command without a key");
-    if (const auto* const context = system_.receiver_of(r.command.type()))
+    if (const auto* const context = system_.receiver_of(r.command.type()); context != nullptr && context->id == command.context)
       r.context = context->index;
     else
-      command.unreadable = "nobody handles '" + std::string(r.command.type().name) + "'";
+      command.unreadable = "its context does not handle '" + std::string(r.command.type().name) + "'";
   }
   serve(node, std::move(command));
 }

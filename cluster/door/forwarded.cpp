@@ -24,6 +24,20 @@ std::optional<std::size_t> position_of(const std::vector<Declared>& all, std::ui
   return at == all.end() ? std::nullopt : std::optional(static_cast<std::size_t>(at - all.begin()));
 }
 
+// A path is stored keys, as in "lines.qty".
+bool is_required(const field_list& fields, std::string_view path) {
+  const auto dot = path.find('.');
+  const auto f = std::ranges::find(fields, path.substr(0, dot), [](const field_spec& one) { return one.stored_key(); });
+  return f != fields.end() && (dot == std::string_view::npos ? f->required : is_required(f->parts, path.substr(dot + 1)));
+}
+
+void add_removed_paths(std::vector<std::string>& paths, const std::string& prefix, const field_list& fields,
+                       const std::vector<std::string_view>& removed) {
+  for (const auto key : removed) paths.push_back(prefix + std::string(key));
+  for (const auto& f : fields)
+    if (f.has_parts()) add_removed_paths(paths, prefix + f.stored_key() + ".", f.parts, f.removed_parts);
+}
+
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
   r.time_limit = std::chrono::milliseconds(in.varint());
@@ -45,6 +59,9 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
       if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
   }
   r.command = decode_value(in, types);
+  for (auto left = in.varint(); left > 0; --left)
+    if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
+      throw decode_error("field '" + std::string(key) + "' is required here, and the sender has removed it");
   return r;
 }
 
@@ -173,7 +190,7 @@ std::string encode(const forwarded_command& c) {
                                                flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state));
   auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
-  put(std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
+  put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
   if (r.trace.state) put(*r.trace.state);
   if (r.id) put(*r.id);
   if (r.expected_version) put(*r.expected_version);
@@ -187,6 +204,10 @@ std::string encode(const forwarded_command& c) {
     for (const auto at : r.read_only.fields) put(r.read_only.row.type().fields[at].id);
   }
   encode_value(r.command, out);
+  std::vector<std::string> removed;
+  add_removed_paths(removed, {}, r.command.type().fields, r.command.type().removed_keys);
+  put(removed.size());
+  for (const auto& path : removed) put(path);
   return out;
 }
 
@@ -213,6 +234,7 @@ std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_v
   switch (kind) {
     case message_kind::command: {
       forwarded_command c{{in.varint(), number}, term, in.varint(), {}};
+      c.context = static_cast<stored_id>(in.varint());
       try {
         c.request = read_request(in, flags, types);
       } catch (const decode_error& e) { c.unreadable = e.what(); }

@@ -64,7 +64,8 @@ struct forwarded_command {
   command_id id;
   std::uint64_t term = 0;         ///< only the leader of this term may carry it out
   std::uint64_t oldest_open = 0;  ///< as client_sessions has it
-  command_request request;        ///< its time limit is what is left of it. Its context is not sent: the command tells it
+  command_request request;        ///< its time limit is what is left of it
+  stored_id context{};            ///< sent in place of the index that the request has
   std::string unreadable{};       ///< why the request could not be decoded; empty: it was
 };
 

@@ -9,6 +9,7 @@
 #include "core/codec.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
 
@@ -41,14 +42,26 @@ std::vector<previous_field> previous_fields(const record_type& type, std::string
   return all;
 }
 
-// The head was a varint with the field's position, from 1, and a literal was its position.
+// The head was a varint with the field's position, from 1, and a literal was its position. Zero and null were left out, whatever the
+// default was. So each field is written as that first; where the record has a value, that follows and counts.
 std::string converted(const std::vector<previous_field>& fields, std::string_view bytes) {
-  constexpr unsigned number = 0, literal = 1, text = 2;  // wire kinds
+  constexpr unsigned number = 0, literal = 1, text = 2, null = 3;  // wire kinds
   wire::writer out;
   const auto put_fixed16 = [&](unsigned v) {
     out.byte(v & 0xFFU);
     out.byte(v >> 8U);
   };
+  for (const auto& f : fields) {
+    if (f.as == nullptr) continue;
+    const auto kind = f.as->nullable                                                        ? null
+                      : f.as->kind == field_kind::literal                                   ? literal
+                      : f.as->kind == field_kind::text || f.as->kind == field_kind::decimal ? text
+                                                                                            : number;
+    put_fixed16(unsigned{to_number(f.id)} << 2U | kind);
+    if (kind == literal) put_fixed16(to_number(stored_id_of(*f.as, 0)));
+    if (kind == number) out.varint(0);
+    if (kind == text) out.bytes(f.as->kind == field_kind::decimal ? std::string_view("\0\0", 2) : "");
+  }
   for (wire::reader in(bytes); !in.done();) {
     const auto head = in.varint();
     const auto kind = static_cast<unsigned>(head & 3U);
@@ -72,11 +85,12 @@ bool has_previous_format(const snapshot& s) { return read_number(s, table::meta,
 
 type_catalog catalog_of_source(const snapshot& s, const system_declaration& system) {
   auto types = system.catalog();
+  if (!has_previous_format(s) && read_number(s, table::meta, "format") != format_version) check_format(s, system);  // it says why not
+  check_origin(s, system);
   if (!has_previous_format(s)) {
-    check_format(s, system);
+    check_schema_to_restore(s, system);
     return types;
   }
-  check_origin(s, system);
   for (const auto& c : system.contexts) types.contexts[c.index] = static_cast<stored_id>(c.index);
   std::map<const record_type*, std::vector<previous_field>> fields;
   for (const auto& [name, type] : types.by_stored_name) {

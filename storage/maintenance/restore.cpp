@@ -23,6 +23,7 @@
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/queries.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
 
@@ -354,7 +355,8 @@ class conversion {
     check_source(from, system);
     old_types_ = catalog_of_source(*from.front()->read(), system);
     if (forgets != nullptr || !system.formats.country.empty()) survey();
-    change_ = {static_cast<shard_id>(from.size()), shards, spellings_.spellings() > 0};
+    change_ = {static_cast<shard_id>(from.size()), shards,
+               spellings_.spellings() > 0 || is_placed_otherwise(*from.front()->read(), system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) histories_.emplace_back(*s);
   }

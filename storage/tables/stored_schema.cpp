@@ -7,6 +7,7 @@
 #include "base/text/program_name.hpp"
 #include "core/schema.hpp"
 #include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
 
 namespace crema::storage {
@@ -59,13 +60,15 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
 
 std::uint64_t declaration_digest(const system_declaration& system) {
   auto digest = checksum(schema_of(system), 0);
-  std::set<std::string> receivers;
+  std::set<std::string> facts;
   for (const auto& c : system.contexts) {
-    for (const auto& h : c.commands) receivers.insert(c.stored_name + " handles " + std::string(h.type->stored_name));
-    if (notifies(system, c)) receivers.insert(c.stored_name + " notifies");
-    if (system.may_be_told_from_afar(c)) receivers.insert(c.stored_name + " is told from other shards");
+    for (const auto& h : c.commands) facts.insert(c.stored_name + " handles " + std::string(h.type->stored_name));
+    if (notifies(system, c)) facts.insert(c.stored_name + " notifies");
+    if (system.may_be_told_from_afar(c)) facts.insert(c.stored_name + " is told from other shards");
   }
-  for (const auto& r : receivers) digest = checksum(r, digest);
+  for (const auto& p : system.policies) facts.insert(std::string(p.event->stored_name) + " tells " + std::string(p.command->stored_name));
+  for (const auto& n : system.notifications) facts.insert(std::string(n.event->stored_name) + " is notified");
+  for (const auto& r : facts) digest = checksum(r, digest);
   const derived_catalog derived(system);
   for (const auto& [what, e] : derived.entries()) digest = checksum(number_key(e.complete.fingerprint), digest);
   return digest | 1U;
@@ -75,7 +78,19 @@ std::uint64_t stored_digest(const snapshot& s) { return read_number(s, table::sc
 
 std::string stored_schema(const snapshot& s) { return std::string(s.get(table::schemas, schema_key).value_or("")); }
 
+bool is_placed_otherwise(const snapshot& s, const system_declaration& system) {
+  return read_shard_place(s).shards > 1 && stored_digest(s) != 0 && !contexts_placed_otherwise(stored_schema(s), system).empty();
+}
+
 void check_schema(const snapshot& s, const system_declaration& system) {
+  check_schema_to_restore(s, system);
+  if (is_placed_otherwise(s, system))
+    refuse_format("context '" + contexts_placed_otherwise(stored_schema(s), system).front() +
+                  with_program_name("' has gained or lost placed_by or lives_with, so its aggregates would be looked for in other shards; "
+                                    "move them with 'crema restore' into a new --data directory"));
+}
+
+void check_schema_to_restore(const snapshot& s, const system_declaration& system) {
   if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
   std::string all;
   for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);

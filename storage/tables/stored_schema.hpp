@@ -10,7 +10,7 @@
 
 namespace crema::storage {
 
-/// Equal for two declarations that store the same, derive the same views and finders, and deliver the same messages. Never 0.
+/// Equal for two declarations that store the same, derive the same views and finders, and send the same messages. Never 0.
 std::uint64_t declaration_digest(const system_declaration& system);
 /// Of the declaration that was noted last. 0: none was.
 std::uint64_t stored_digest(const snapshot& s);
@@ -20,6 +20,10 @@ std::string stored_schema(const snapshot& s);
 /// Throws storage_error (format) if the system would misread the data, or could not deliver a message that waits in them. Its text has
 /// every line to add. Reads the outbox and the timers only if the declaration has changed.
 void check_schema(const snapshot& s, const system_declaration& system);
+/// The same for a restore, which can also move aggregates whose placement has changed.
+void check_schema_to_restore(const snapshot& s, const system_declaration& system);
+/// Whether the data are in several shards, and a context has gained or lost its placement.
+bool is_placed_otherwise(const snapshot& s, const system_declaration& system);
 /// Checks, and notes the declaration. Must be committed before anything is written under it.
 void note_schema(transaction& tx, const system_declaration& system);
 

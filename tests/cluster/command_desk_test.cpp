@@ -380,6 +380,28 @@ TEST_CASE("command desk: a leader has just been lost for a second, and not where
   CHECK_FALSE(all.n2->has_just_lost_leader());
 }
 
+TEST_CASE("command desk: a command of another version is refused if it is for another context, or lacks a field that is required here") {
+  two_nodes all;
+  const auto node = std::make_shared<fake::door>();
+  all.lead(1, "n1", node);
+  (void)all.order(*all.n2);
+  const auto types = fake::make_system().catalog();
+  auto sent = std::get<forwarded_command>(decode_forwarded(all.under_way.front().message, types));
+  auto fields = sent.request.command.type().fields;
+  const auto required = std::ranges::find_if(fields, &field_spec::required);
+  REQUIRE(required != fields.end());
+  *required = removed_field(required->name);
+  const record_type without(sent.request.command.type(), fields);
+  if (GENERATE(false, true))
+    sent.context = stored_id_of("another");
+  else
+    sent.request.command = value::defaults_of(without);
+  all.n1->receive("n2", encode(sent));
+  CHECK(node->asked.empty());
+  const auto answer = std::get<forwarded_answer>(decode_forwarded(all.under_way.back().message, types)).answer;
+  CHECK_THAT(answer.refused.value().detail, Catch::Contains("another version"));
+}
+
 TEST_CASE("command desk: given bytes that are no command of this system, then they are refused and nobody is asked") {
   two_nodes all;
   const auto node = std::make_shared<fake::door>();

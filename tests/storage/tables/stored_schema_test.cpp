@@ -3,8 +3,11 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/book_sums.hpp"
+#include "core/derived_definition.hpp"
 #include "core/schema.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/previous_format.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace small::stored_schema_test {
@@ -12,6 +15,9 @@ namespace small::stored_schema_test {
 namespace {
 
 using Catch::Contains;
+
+enum class step { draft, ordered };
+constexpr auto texts(step) { return one_of("Draft", literal("Ordered").was_default()); }
 
 std::string refusal(const system_declaration& before, const system_declaration& after) {
   std::string all;
@@ -90,6 +96,86 @@ TEST_CASE("schema: a context cannot gain a key, lose its archive, or take over a
   changed.contexts[cups].events.pop_back();
   CHECK_THAT(refusal(the_system(), changed),
              Contains("keyed_by") && Contains("Keep the function archived()") && Contains("'CupBroken' was recorded by context 'cup'"));
+}
+
+TEST_CASE("schema: given a context that gains a placement, then several shards refuse it, and a restore moves its aggregates") {
+  const auto one = make_memory_store();
+  hand writer(*one);
+  for (std::uint64_t id = 1; id <= 6; ++id) writer.write(hand::step(cups, id, {made("010", 1)}));
+  const auto in_three = [](const data_source& from, const system_declaration& system) {
+    std::vector<std::unique_ptr<store>> three;
+    while (three.size() < 3) three.push_back(make_memory_store());
+    restore(from, data_target(three), system, 2, {});
+    return three;
+  };
+  const auto spread = in_three(*one, the_system());
+  auto placed = make_system();
+  placed.contexts[cups].home_of = [](const value&) { return std::optional<std::uint64_t>(2); };
+  CHECK_NOTHROW(check_schema(*one->read(), placed));
+  CHECK_THROWS_WITH(check_schema(*spread[0]->read(), placed), Contains("'cup' has gained or lost placed_by"));
+  const auto moved = in_three(data_source(spread), placed);
+  CHECK(read_number(*moved[2]->read(), table::meta, row_count_key(of_context(cups))) == 6U);
+  CHECK_NOTHROW(check_schema(*moved[0]->read(), placed));
+}
+
+TEST_CASE("schema: a view is built again when one of its events gets an upcaster, and not when it gets a field") {
+  const auto definition_with = [](field_list fields) {
+    const record_type event(type_of<cup_made>(), std::move(fields));
+    auto view = the_system().views[lines];
+    view.projections.front().event = &event;
+    return definition_of(view);
+  };
+  const auto qty = [] { return field<&cup_made::qty>("qty"); };
+  CHECK(definition_with({qty()}) == definition_with({field<&cup_made::phone>("phone"), qty()}));
+  CHECK(definition_with({qty()}) != definition_with({qty().upcast_from<std::int64_t>([](std::int64_t n) { return 100 * n; })}));
+}
+
+TEST_CASE("schema: a book is counted again when a sign or a member changes") {
+  const auto with_book = [](auto left, auto member) {
+    system_builder b("one");
+    b.context<cup>("cup", "cup", "cups").records<cup_made, cup_filled>();
+    b.book("book", "It agrees.").left("made", left).right("filled", adds<cup_filled>(member));
+    return std::move(b).build();
+  };
+  const auto first = with_book(adds<cup_made>, &cup_filled::qty);
+  const auto goes_on = [&](const system_declaration& next) { return book_sums(next, 9).decode(book_sums(first, 9).encode()); };
+  CHECK(goes_on(with_book(adds<cup_made>, &cup_filled::qty)));
+  CHECK_FALSE(goes_on(with_book(takes<cup_made>, &cup_filled::qty)));
+  CHECK_FALSE(goes_on(with_book(adds<cup_made>, [](const cup_filled& e) { return e.discount.value_or(0); })));
+}
+
+TEST_CASE("schema: a new field of an enumeration that has had another first value has to say its default") {
+  const auto review = [] {
+    auto f = detail::describe_with_default("review", step::draft);
+    f.offset = field<&cup::qty>("qty").offset;
+    return f;
+  };
+  CHECK_THAT(refusal(with_fields({}), with_fields({review()})), Contains(".formerly_defaulted_to(\"Draft\")"));
+  CHECK(refusal(with_fields({}), with_fields({review().formerly_defaulted_to("Draft")})).empty());
+  CHECK(refusal(with_fields({review()}), with_fields({review()})).empty());
+}
+
+TEST_CASE("schema: a new policy makes another version") {
+  auto changed = make_system();
+  changed.policies.push_back({&type_of<tallied>(), &type_of<fill_cup>(), cups});
+  CHECK(declaration_digest(changed) != declaration_digest(the_system()));
+  CHECK(declaration_digest(make_system()) == declaration_digest(the_system()));
+}
+
+TEST_CASE("schema: what format 8 left out is zero, whatever the default is now") {
+  const auto old = make_memory_store();
+  const auto tx = old->write();
+  tx->put(table::meta, "format", number_key(8));
+  tx->put(table::meta, "system", "small");
+  tx->put(table::schemas, "CupMade", "qty i\nphone t\n");
+  tx->commit();
+  const record_type event(type_of<cup_made>(), {field<&cup_made::phone>("phone"), field<&cup_made::qty>("qty").formerly_defaulted_to(5)});
+  auto system = make_system();
+  system.contexts[cups].events.front().type = &event;
+  wire::reader in("\7CupMade\1\3\x0a\1x");
+  const auto read = decode_value(in, catalog_of_source(*old->read(), system));
+  CHECK(static_cast<const cup_made*>(read.data())->phone == "x");
+  CHECK(static_cast<const cup_made*>(read.data())->qty == 0);
 }
 
 TEST_CASE("schema: given a message, a timer or a hold that waits, then its command cannot be removed yet") {
