@@ -197,8 +197,10 @@ class generated_campaign {
     if (a.granted) ++c.accepted;
     if (a.granted || a.last_status / 100 != 4) return;
     ++c.rejected;
+    const bool is_routine = a.last_status == 404 || a.last_status == 412;  // any other says more about the rule
+    if (is_routine && !c.usual_rejection.empty()) return;
     auto& times = rejections_[name];
-    if (const auto often = ++times[a.last_problem]; c.usual_rejection.empty() || often > times[c.usual_rejection])
+    if (const auto often = times[a.last_problem] += is_routine ? 0 : 1; c.usual_rejection.empty() || often > times[c.usual_rejection])
       c.usual_rejection = a.last_problem;
   }
 
@@ -210,10 +212,14 @@ class generated_campaign {
       r.faults = sim::shrink(r.faults, [&](const sim::fault_list& some) { return fails({r.seed, r.nodes, r.commands, some}); });
     };
     shrink_faults();
-    std::vector<std::size_t> all(run(r).requests);  // more than it has commands
-    std::iota(all.begin(), all.end(), 1);
-    auto fewer = sim::shrink(all, [&](const std::vector<std::size_t>& some) { return fails({r.seed, r.nodes, some, r.faults}); });
-    if (fewer.size() < all.size()) r.commands = std::move(fewer);
+    // The last ones are left out first: whether a late command is sent at all depends on all that came before it.
+    std::vector<std::size_t> last_first(run(r).requests);  // more than it has commands
+    std::iota(last_first.rbegin(), last_first.rend(), 1);
+    const auto only = [&](const std::vector<std::size_t>& some) {
+      return sim::replay{r.seed, r.nodes, std::vector(some.rbegin(), some.rend()), r.faults};
+    };
+    const auto fewer = sim::shrink(last_first, [&](const std::vector<std::size_t>& some) { return fails(only(some)); });
+    if (fewer.size() < last_first.size()) r = only(fewer);
     shrink_faults();
     return r;
   }

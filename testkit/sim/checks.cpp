@@ -294,13 +294,14 @@ void check_books(const final_state& end, findings& found) {
   for (const auto& r : end.journal)
     for (const auto& e : r.events) counted.count(e, r.subject.id, r.at);
   const auto told = end.door.inspect("books");
-  found.expect(told["status"] == "balanced", "the node says that its books are ", told["status"]);
+  bool all_balance = true;
   found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
   const auto shown_books = told["books"].size();
   found.expect(shown_books == end.system.books.size(), "the node shows ", shown_books, " books of ", end.system.books.size());
   for (std::size_t i = 0; i < end.system.books.size(); ++i) {
     const auto& book = end.system.books[i];
     const auto sums = counted.of(i, {}, 1);
+    all_balance = all_balance && sums.oldest.empty();
     for (const auto& d : sums.oldest)
       found.add("the book '", book.name, "' does not balance: ", place_of(end, {book.context, d.number}), " has ", d.left, " ", book.left,
                 " and ", d.right, " ", book.right);
@@ -309,6 +310,7 @@ void check_books(const final_state& end, findings& found) {
     found.expect(shown["left"]["sum"] == sums.left && shown["right"]["sum"] == sums.right, "the book '", book.name, "' has ", sums.left,
                  " and ", sums.right, ", the node says ", shown["left"]["sum"], " and ", shown["right"]["sum"]);
   }
+  found.expect((told["status"] == "balanced") == all_balance, "the node says that its books are ", told["status"]);
 }
 
 void check_verify(const final_state& end, findings& found) {

@@ -122,9 +122,14 @@ class body_generator {
     const auto fewest = std::max<std::size_t>(f.min_items, random_.one_in(8) ? 0 : 1);
     constexpr std::size_t edge_max = 100;  // the body has a limit, too
     const bool is_full = f.max_items <= edge_max && random_.one_in(edge_one_in);
+    const bool may_repeat = random_.one_in(8);
     auto items = json::array();
-    for (auto n = is_full ? f.max_items : std::min(f.max_items, fewest + random_.below(2)); n > 0; --n)
-      items.push_back(value_of(f.parts[0]));
+    for (auto n = is_full ? f.max_items : std::min(f.max_items, fewest + random_.below(2)); n > 0; --n) {
+      auto item = value_of(f.parts[0]);
+      for (int tries = 0; !may_repeat && tries < 4 && std::count(items.begin(), items.end(), item) > 0; ++tries)
+        item = value_of(f.parts[0]);
+      items.push_back(std::move(item));
+    }
     return items;
   }
 

@@ -10,11 +10,33 @@ namespace {
 
 testing::chance chance_of_wish(std::uint64_t seed, std::size_t position) { return testing::chance(seed * 1'000'003 + position); }
 
-// Nobody is told the number of an aggregate that a policy makes. It has its sender's number, or a small one.
-std::uint64_t some_number(const std::string& collection, const knowledge& known, testing::chance& random) {
-  if (known.made.empty() || random.one_in(10)) return 1 + random.below(3);
-  auto from = known.made.find(collection);
-  if (from == known.made.end()) from = std::next(known.made.begin(), static_cast<std::ptrdiff_t>(random.below(known.made.size())));
+// Nobody is told the number of an aggregate that a policy or an ask makes. By default it has its sender's number.
+std::vector<std::string> collections_that_number(const context_declaration& wanted, const system_declaration& system) {
+  std::vector<const context_declaration*> found{&wanted};
+  const auto add = [&](const context_declaration* sender) {
+    if (std::ranges::count(found, sender) == 0) found.push_back(sender);
+  };
+  std::vector<std::string> collections;
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    const auto& c = *found[i];
+    if (std::ranges::count(c.resource->verbs, verb::create, &verb_declaration::on) > 0) {
+      collections.push_back(c.resource->collection);
+      continue;
+    }
+    if (c.key_of) continue;
+    for (const auto& p : system.policies)
+      if (p.receiver == c.index) add(system.recorder_of(*p.event));
+    for (const auto& asker : system.contexts)
+      if (std::ranges::any_of(asker.asks, [&](const auto& a) { return c.handler_of(*a.command) != nullptr; })) add(&asker);
+  }
+  return collections;
+}
+
+// Nothing: no aggregate is known in these collections.
+std::optional<std::uint64_t> some_number(const std::vector<std::string>& collections, const knowledge& known, testing::chance& random) {
+  if (collections.empty() || random.one_in(20)) return 1 + random.below(2 + known.wished / 8);
+  const auto from = known.made.find(collections[random.below(collections.size())]);
+  if (from == known.made.end()) return std::nullopt;
   // A workflow of several steps needs several commands for one aggregate.
   if (random.one_in(2)) return from->second[(from->second.size() - 1) / 4 * 4];
   return known.some(from->first, random);
@@ -32,10 +54,9 @@ generated_wishes::generated_wishes(const system_declaration& system, const chose
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;
     for (const auto& v : c.resource->verbs) {
-      all.push_back({&*c.resource, &v});
+      all.push_back({&*c.resource, &v, collections_that_number(c, system)});
       const auto weight = weights[random.below(weights.size())];
       routes_.insert(routes_.end(), v.on == verb::create ? std::max<std::size_t>(1, weight) : weight, all.back());
-      if (v.on == verb::create && weight > 0) creating_.push_back(all.back());
     }
   }
   if (routes_.empty()) routes_ = std::move(all);
@@ -45,11 +66,17 @@ wish generated_wishes::operator()(testing::chance&, const knowledge& known) cons
   const auto position = known.wished + 1;
   if (kept_ && !std::ranges::binary_search(*kept_, position)) return {http::method::get, "/actuator/health"};
   auto random = chance_of_wish(seed_, position);
-  const auto& among = known.made.empty() && !creating_.empty() ? creating_ : routes_;
-  const auto [resource, declared] = among[random.below(among.size())];
+  const route* chosen = nullptr;
+  std::optional<std::uint64_t> number;
+  for (int tries = 0; tries < 8 && !number; ++tries) {  // for one whose aggregate exists
+    chosen = &routes_[random.below(routes_.size())];
+    number = chosen->verb->on == verb::create ? 0 : some_number(chosen->numbered_by, known, random);
+  }
+  const auto* const resource = chosen->resource;
+  const auto* const declared = chosen->verb;
   wish w{http::method::post, "/" + resource->collection, {}, declared->command};
   if (declared->on != verb::remove) w.body = generate_body(*declared->command, {system_, chosen_, known, currency_}, random);
-  if (declared->on != verb::create) w.path += "/" + std::to_string(some_number(resource->collection, known, random));
+  if (declared->on != verb::create) w.path += "/" + std::to_string(number.value_or(1));
   switch (declared->on) {
     case verb::create: break;
     case verb::replace: w.verb = http::method::put; break;

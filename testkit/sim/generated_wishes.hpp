@@ -25,6 +25,7 @@ class generated_wishes {
   struct route {
     const resource_declaration* resource;
     const verb_declaration* verb;
+    std::vector<std::string> numbered_by;  // the collections whose numbers its aggregates have
   };
 
   const system_declaration& system_;
@@ -32,8 +33,7 @@ class generated_wishes {
   std::string currency_;
   std::uint64_t seed_;
   std::optional<std::vector<std::size_t>> kept_;
-  std::vector<route> routes_;    // each as often as it weighs
-  std::vector<route> creating_;  // each once
+  std::vector<route> routes_;  // each as often as it weighs
 };
 
 }  // namespace crema::sim

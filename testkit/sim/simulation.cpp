@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::uint64_t steps = 1500;               // of the schedule, while people have wishes
 constexpr milliseconds rest_limit{20 * 60 * 1000};  // of virtual time, without what is skipped for a timer
+constexpr std::chrono::hours timer_delay_max{6};    // a timer moves with the wall clock, and all jumps of a run are less than this
 constexpr std::uint64_t rest_steps_max = 500000;    // who does not come to rest may also stand still in time
 
 // Streams of chance that do not disturb one another: a fault more or less leaves the people's wishes as they were.
@@ -55,6 +56,8 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   for (const auto& setting : system.settings) n.system[setting.name] = setting.default_value;
   s.furnish(n.system, random);
   n.currency = s.currency;
+  // Time that is skipped for a timer also passes for a client that will ask again, and for a notification that will be tried again.
+  if (s.timers_run_for) n.idempotency_ttl = n.notify_age_max = std::chrono::years(100);
   n.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
   for (const auto& c : system.contexts) {
     auto& own = n.contexts[c.name];
@@ -148,9 +151,9 @@ class seeded_run {
     for (auto pause = shortest; !lacks.empty() && site_->does_not_start().empty() && site_->now_ms() < limit_ms && out_.steps < steps_limit;
          lacks = rest_lacks()) {
       trouble.start_contexts();
-      if (const auto left = timers_end_ms_ ? only_timer_left() : std::nullopt; left && *left > shortest) {
-        if (site_->now_ms() + left->count() > *timers_end_ms_) return;
-        site_->pass_time(*left);
+      if (const auto left = timers_end_ms_ ? only_timer_left() : std::nullopt; left && *left > -timer_delay_max) {
+        if (*left > shortest && site_->now_ms() + left->count() > *timers_end_ms_) return;
+        if (*left > shortest) site_->pass_time(*left);
         limit_ms = site_->now_ms() + rest_limit.count();
       }
       pause = !people_.content() || site_->works() ? shortest : std::min(pause * 2, longest);

@@ -48,8 +48,7 @@ system_declaration declare(bug planted, bool with_view) {
       .asks<charge>()
       .on_create<place>()
       .on_action<confirm>("confirm")
-      .finder("findByStatus", &order::status)
-      .sum("sumByStatus", "findByStatus");
+      .finder("findByStatus", &order::status);
   s.context<payment>("payment", "payment", "payments").handles<charge, refund>().records<charged, refunded>();
   if (planted != bug::no_refund) s.whenever<expired>().tell<refund>();
   s.whenever<placed>().notify("order", [](const placed& e) { return notification{e.buyer, "Your seats are held.", "order"}; });
@@ -58,9 +57,11 @@ system_declaration declare(bug planted, bool with_view) {
       .left("ordered", adds<placed>, takes<expired>)
       .right("paid", adds<charged>, takes<refunded>);
   if (with_view)
-    s.view<takings>("order", "taking", "takings").on<placed>([](rows<takings>& all, const placed& e, const event_meta&) {
-      all.upsert(1, [&](takings& row) { row.total += e.total; });
-    });
+    s.view<takings>("order", "taking", "takings")
+        .finder("findByTill", &takings::till)
+        .sum("sumByTill", "findByTill")
+        .on<placed>(
+            [](rows<takings>& all, const placed& e, const event_meta&) { all.upsert(1, [&](takings& row) { row.total += e.total; }); });
   return std::move(s).build();
 }
 

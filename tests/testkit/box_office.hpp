@@ -49,7 +49,11 @@ struct charged : event<"Charged", total> {};
 struct refunded : event<"Refunded", total, voided> {};
 struct payment : state<"payment", total, voided> {};
 
-struct takings : row<"takings", total> {};
+struct till {
+  std::int64_t till = 0;
+  static field_list fields() { return {field<&till::till>("till")}; }
+};
+struct takings : row<"takings", till, total> {};
 
 result<outcome> decide(const order&, const place&, const given&);
 result<outcome> decide(const order&, const confirm&, const given&);

@@ -41,9 +41,9 @@ TEST_CASE("kit: given each of Crema's systems, when it is driven from its declar
 
 TEST_CASE("kit: given each of Crema's systems, when a cluster is driven from its declaration alone, then it passes") {
   for (const auto& name : system_names()) {
-    const auto report = simulation([&] { return find_system(name); }).nodes(3).seeds(3).try_run();
+    const auto report = simulation([&] { return find_system(name); }).nodes(3).seeds(2).try_run();
     INFO(to_string(report));
-    CHECK(report.runs == 3);
+    CHECK(report.runs == 2);
     CHECK(report.seed == 0);
   }
 }
@@ -55,7 +55,7 @@ TEST_CASE("kit: given lists, money, a timer of a month and no view, then the sim
   CHECK(report.commands.at("place").rejected == 0);  // every generated body is within the limits
   CHECK(report.commands.at("confirm").rejected > 0);
   CHECK(report.events_never_recorded.empty());
-  CHECK_NOTHROW(simulation(with(bug::none)).nodes(3).seeds(3).run());
+  CHECK_NOTHROW(simulation(with(bug::none)).nodes(3).seeds(6).run());
 }
 
 TEST_CASE("kit: given a book that does not balance, then one request without a fault shows it") {

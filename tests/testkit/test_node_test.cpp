@@ -39,7 +39,7 @@ TEST_CASE("kit: given a node, when a command is sent, then rows, views, finders,
   CHECK(node.rows<payment>().size() == 2);
   CHECK(node.row<takings>(1).total == 200);
   CHECK(node.find<order>("findByStatus", {"Confirmed"}).begin()->first == second);
-  CHECK(node.find<order>("sumByStatus", {"Held"}).at(1).total == 100);
+  CHECK(node.find<takings>("sumByTill", {0}).at(1).total == 200);
   CHECK(node.events().size() == 5);
   CHECK(node.events<confirmed>().at(0).id == second);
   CHECK(node.notifications().size() == 2);
@@ -53,7 +53,7 @@ TEST_CASE("kit: given a node, when a test asks for what is not there, then the f
   CHECK(node.try_send(5, confirm{}).why().kind == rejection_kind::not_found);
   CHECK_THROWS_WITH(node.row<order>(5), Contains("there is no order 5"));
   CHECK_THROWS_WITH(node.rows<placed>(), Contains("orders (order), payments (payment), takings (takings)"));
-  CHECK_THROWS_WITH(node.find<order>("findByBuyer", {"Ann"}), Contains("it has findByStatus, sumByStatus"));
+  CHECK_THROWS_WITH(node.find<takings>("findByBuyer", {"Ann"}), Contains("it has findByTill, sumByTill"));
   CHECK_THROWS_WITH(test_node(declare(), {.settings = {{"bag", true}}}), Contains("no setting 'bag'; it has bug"));
   CHECK_THROWS_WITH(test_node(declare(), {.settings = {{"bug", std::int64_t{10}}}}), Contains("must be from 0 to 9"));
   CHECK_NOTHROW(test_node(declare(), {.settings = {{"bug", std::int64_t{9}}}}));

@@ -30,7 +30,7 @@ namespace crema::testing {
 /// What became of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
 struct command_count {
   std::uint64_t sent = 0, accepted = 0, rejected = 0;
-  std::string usual_rejection;  ///< the most frequent one
+  std::string usual_rejection;  ///< the most frequent one; "not found" or "stale" only if there was no other
 };
 
 struct simulation_report {
