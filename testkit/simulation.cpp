@@ -67,7 +67,8 @@ void check_node_count(std::size_t nodes) {
 }
 
 std::string request_line(const sim::asked& a) {
-  auto line = std::string(http::name_of(a.verb)) + " " + a.path + (a.body.is_null() ? "" : " " + dump_json(a.body)) + " -> ";
+  auto line = std::string(http::name_of(a.verb)) + " " + a.path + (a.body.is_null() ? "" : " " + dump_json(a.body));
+  line += a.sent > 1 ? " (sent " + std::to_string(a.sent) + " times) -> " : " -> ";
   if (a.granted) return line + std::to_string(a.granted->status) + (a.granted->location.empty() ? "" : " " + a.granted->location);
   return line + (a.last_status == 0 ? "no answer" : std::to_string(a.last_status) + " " + a.last_problem);
 }
