@@ -107,7 +107,7 @@ TEST_CASE("simulation: given a view row is gone, then the story and verify notic
 }
 
 TEST_CASE("simulation: given a message stays in the outbox, then verify notices") {
-  const auto found = found_after(story_of("hotel"), [](storage::store& disk) {
+  const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
     change(disk, [](storage::transaction& t) {
       t.put(storage::table::outbox, storage::outbox_key({{1, 0}, {3, 1}}, {{}, {stored_id_of("order"), stored_id_of("payment")}}),
             std::string(1, '\0'));
