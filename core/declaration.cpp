@@ -66,8 +66,20 @@ void check_inside(const resource_declaration& r, const finder_declaration& finde
   }
 }
 
+// What a restore that forgets a person could not erase: it replaces texts, and sets optional fields to null.
+const field_spec* unerasable(const field_list& fields) {
+  for (const auto& f : fields) {
+    if (f.personal && (f.nullable || f.kind == field_kind::text)) continue;
+    if (f.personal && (f.is_money || !f.has_parts())) return &f;
+    if (const auto* const inner = unerasable(f.parts)) return inner;
+  }
+  return nullptr;
+}
+
 void check_fields(const record_type& type) {
   const auto of = " of '" + std::string(type.name) + "' ";
+  if (const auto* const f = unerasable(type.fields))
+    mistake("the personal field '" + std::string(f->name) + "'" + of + "could not be erased, as it is no text; make it optional");
   for_each_field(type.fields, [&](const field_spec& f) {
     if (std::ranges::any_of(f.name, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
       mistake("a member" + of + "has a quote, a backslash or a control character in its name");

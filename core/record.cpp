@@ -47,6 +47,7 @@ field_spec&& field_spec::items(std::size_t fewest, std::size_t most) && {
     throw std::logic_error("field '" + std::string(name) +
                            "': call items(fewest, most) once for each list, with most >= 1 and most >= fewest");
   list->min_items = fewest;
+  if (list == this && fewest > 0 && !nullable) required = true;  // a list that is left out would be empty
   return with(list->max_items, most);
 }
 

@@ -15,6 +15,16 @@ namespace {
 
 const money& money_in(const field_spec& f, const void* row) { return *static_cast<const money*>(std::get<nested>(f.get(row)).object); }
 
+// Of each money that is added up. A zero in no currency counts as the row's first currency, so that it makes no group of its own.
+std::vector<std::string_view> currencies_of(const value& row) {
+  std::vector<std::string_view> all;
+  for (const auto& f : row.type().fields)
+    if (f.is_money && !f.nullable) all.emplace_back(money_in(f, row.data()).currency);
+  const auto named = std::ranges::find_if(all, [](std::string_view code) { return code != no_currency; });
+  if (named != all.end()) std::ranges::replace(all, no_currency, std::string_view(*named));
+  return all;
+}
+
 }  // namespace
 
 bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order) {
@@ -48,8 +58,8 @@ result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, con
   for (const auto& r : rows) {
     std::vector<scalar> key;
     for (const auto at : sum.group_by) key.push_back(type.fields[at].get(r.row.data()));
-    for (const auto& f : type.fields)
-      if (f.is_money && !f.nullable) key.emplace_back(std::string_view(money_in(f, r.row.data()).currency));
+    const auto currencies = currencies_of(r.row);
+    key.insert(key.end(), currencies.begin(), currencies.end());
     auto& total = groups[std::move(key)];
     const bool is_first = !total;
     if (is_first) total = type.make();

@@ -21,6 +21,7 @@ delivery_ptr copy_of(const delivery& d) {
   c->deadline_ms = d.deadline_ms;
   c->sent_us = d.sent_us;
   c->ask = d.ask;
+  c->chain = d.chain;
   c->reply_to = d.reply_to;
   c->undo_command = d.undo_command;
   c->ref = d.ref;

@@ -1,6 +1,7 @@
 #include "actors/entity/entity.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/telemetry/log.hpp"
 #include "core/nested.hpp"
@@ -238,7 +239,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
       refuse(d, std::move(decided.why()));
     } else if (!decided->asks.empty()) {
       send_asks(d, std::move(*decided), so_far ? std::move(so_far) : std::make_unique<chain>());
-    } else if (auto why = too_long_a_list(*decided)) {
+    } else if (auto why = d->compensating ? std::nullopt : too_long_a_list(*decided)) {  // an undo must never fail
       if (must_arrive(*d)) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
       record_handled(*d, false, name_of(why->kind));
       refuse(d, std::move(*why));
@@ -299,6 +300,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
     a->reply_to = this;
     a->ask = ++asks_;
+    a->chain = std::bit_cast<std::uint64_t>(own_span_.span_id);
     c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
     if (may_be_elsewhere && ask_elsewhere(*a, *declared))
@@ -358,25 +360,24 @@ void entity::on_reply(ask_reply& r) {
   record_answered(*chain_->cause, *at, r.refused && is_trouble(r.refused->kind), r.refused ? name_of(r.refused->kind) : std::string_view{});
   at->ask = 0;
   chain_->cause->depends_on = std::max(chain_->cause->depends_on, r.depends_on);
-  if (r.refused) {
-    const auto failed = std::move(chain_);
-    busy_ = false;
-    fail_chain(*failed, *r.refused);
-    return handle_backlog();
-  }
+  if (!chain_->refused) chain_->refused = std::move(r.refused);
   *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
   if (r.ticket) chain_->held.push_back(r.ticket);
+  // Also after a refusal: a retry that overtook an open ask would meet that ask's step, before its undo.
   if (--chain_->open > 0) return;
   auto complete = std::move(chain_);
-  auto cause = std::move(complete->cause);
-  decide_and_act(std::move(cause), std::move(complete));
+  if (complete->refused) {
+    busy_ = false;
+    fail_chain(*complete, *complete->refused);
+  } else {
+    auto cause = std::move(complete->cause);
+    decide_and_act(std::move(cause), std::move(complete));
+  }
   handle_backlog();
 }
 
 void entity::fail_chain(chain& c, const rejection& why) {
   c.held.clear();  // what did succeed is undone
-  for (const auto& q : c.questions)
-    if (q.ask != 0) record_answered(*c.cause, q, false, "not waited for");
   record_handled(*c.cause, is_trouble(why.kind), name_of(why.kind));
   // What must arrive is not consumed by a partner's failure: it comes again, and where that does not help, it is a dead letter. A partner
   // that is switched off or full says nothing about the message.
@@ -541,7 +542,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
 // What follows an append at once. A request is answered later, by release_answer.
 void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer) {
   if (d.kind == delivery_kind::ask) {
-    shared_.holds.enter(written->subject, written->hold_ref(), d.from);
+    shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.chain);
     depend_on_own_records(d);
     shared_.dispatcher.reply(d, answer, std::make_shared<hold_ticket>(shared_.dispatcher, written));
   } else if (d.kind != delivery_kind::request) {
@@ -573,7 +574,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
 // Success without a change: a command that came twice, or one that only sets timers. A message is consumed by it, a caller's key is kept
 // with the answer.
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
-  if (!must_arrive(*d) && shared_.holds.any(self())) {
+  if (!must_arrive(*d) && shared_.holds.any(self(), d->chain)) {
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
                                     " may still be taken back; ask again."));
     return false;

@@ -129,6 +129,7 @@ class entity : public base_actor {
     tickets held;                     // the partners' steps so far
     std::vector<question> questions;  // of this round, whose replies are the last ones
     std::size_t open = 0;
+    std::optional<rejection> refused;  // the first refusal of this round
   };
 
   // Only while something keeps the entity from going on.

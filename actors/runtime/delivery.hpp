@@ -56,6 +56,7 @@ struct delivery {
   std::uint64_t replays = 0;  ///< the dead letter that its record takes away; 0: none
   // ask
   std::uint64_t ask = 0;
+  std::uint64_t chain = 0;  ///< the same in all asks of one handling; 0: it is no ask
   caf::actor reply_to;
   value undo_command;
   // message, undo

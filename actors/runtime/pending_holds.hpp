@@ -31,10 +31,10 @@ class pending_holds {
     aggregate asker;          ///< number 0: it ended with an earlier run of the node
   };
 
-  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker) {
+  void enter(const storage::address& whose, const storage::outbox_ref& ref, const storage::address& asker, std::uint64_t chain = 0) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
-    s.askers[{{whose.context, whose.id}, ref}] = {asker.context, asker.id};
+    s.askers[{{whose.context, whose.id}, ref}] = {{asker.context, asker.id}, chain};
   }
   /// Confirmed, or undone.
   void leave(const storage::address& whose, const storage::outbox_ref& ref) {
@@ -42,26 +42,32 @@ class pending_holds {
     const std::lock_guard lock(s.mutex);
     s.askers.erase({{whose.context, whose.id}, ref});
   }
-  bool any(const storage::address& whose) {
+  /// The steps of `own_chain` do not count: what is told to that chain stands or falls with them.
+  bool any(const storage::address& whose, std::uint64_t own_chain = 0) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
     const aggregate wanted{whose.context, whose.id};
-    const auto at = s.askers.lower_bound({wanted, {}});
-    return at != s.askers.end() && at->first.first == wanted;
+    for (auto at = s.askers.lower_bound({wanted, {}}); at != s.askers.end() && at->first.first == wanted; ++at)
+      if (own_chain == 0 || at->second.chain != own_chain) return true;
+    return false;
   }
   std::vector<step> all() {
     std::vector<step> found;
     for (auto& s : shards_) {
       const std::lock_guard lock(s.mutex);
-      for (const auto& [key, asker] : s.askers) found.push_back({key.first, key.second, asker});
+      for (const auto& [key, by] : s.askers) found.push_back({key.first, key.second, by.asker});
     }
     return found;
   }
 
  private:
+  struct asked_by {
+    aggregate asker;
+    std::uint64_t chain = 0;
+  };
   struct shard {
     std::mutex mutex;
-    std::map<std::pair<aggregate, storage::outbox_ref>, aggregate> askers;
+    std::map<std::pair<aggregate, storage::outbox_ref>, asked_by> askers;
   };
   shard& shard_of(const storage::address& a) noexcept { return shards_[(a.id + a.context) % shards_.size()]; }
 

@@ -22,6 +22,7 @@ struct taken {
 struct seat : state<"seat", place, taken> {};
 struct seat_changed : event<"SeatChanged", place, taken> {};
 struct take_seat : command<"take_seat", place> {};
+struct look_at_seat : command<"look_at_seat"> {};
 struct free_seat : command<"free_seat", place> {};
 
 result<outcome> decide(const seat& s, const take_seat& c, const given&) {
@@ -29,12 +30,14 @@ result<outcome> decide(const seat& s, const take_seat& c, const given&) {
   return record_event<seat_changed>(c, taken{true});
 }
 result<outcome> decide(const seat&, const free_seat& c, const given&) { return record_event<seat_changed>(c, taken{false}); }
+result<outcome> decide(const seat& s, const look_at_seat&, const given&) { return nothing().answering<seat_changed>(s); }
 
 struct party : state<"party", places, taken> {};
 struct seated : event<"Seated", places, taken> {};
 struct left : event<"Left", places, taken> {};
 struct seat_party : command<"seat_party", places> {};
 struct seat_couple : command<"seat_couple", place> {};
+struct seat_critic : command<"seat_critic", place> {};
 struct leave : command<"leave"> {};
 
 auto ask_for(std::int64_t number) { return ask(take_seat{number}).undone_by(free_seat{number}).at(number); }
@@ -52,15 +55,19 @@ result<outcome> decide(const party&, const seat_couple& c, const given& g) {
   if (g.replies.empty()) return ask_all(ask_for(c.place), ask_for(c.place + 1));
   return seated_as_replied(g);
 }
+result<outcome> decide(const party&, const seat_critic& c, const given& g) {
+  if (g.replies.empty()) return ask_all(ask_for(c.place), ask(look_at_seat{}).at(c.place));
+  return seated_as_replied(g);
+}
 result<outcome> decide(const party& s, const leave&, const given&) { return record_event<left>(s, taken{false}); }
 
 system_declaration theatre() {
   system_builder s("theatre");
-  s.context<seat>("seat", "seat", "seats").handles<take_seat, free_seat>().records<seat_changed>();
+  s.context<seat>("seat", "seat", "seats").handles<take_seat, free_seat, look_at_seat>().records<seat_changed>();
   s.context<party>("party", "party", "parties")
-      .handles<seat_party, seat_couple, leave>()
+      .handles<seat_party, seat_couple, seat_critic, leave>()
       .records<seated, left>()
-      .asks<take_seat>()
+      .asks<take_seat, look_at_seat>()
       .on_action<leave>("leave", &party::taken);
   s.whenever<left>()
       .tell_each<free_seat>([](const left& e) {
@@ -105,6 +112,33 @@ TEST_CASE("fan-out: given parties that want the same seat, in any order of the a
     CHECK(count_ok(all) == 2);
     CHECK(taken_seats(n) == promised);
   }
+}
+
+TEST_CASE("fan-out: given one refusal while another ask is open, when the caller asks for that other seat at once, then it is free") {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    INFO("seed " << seed);
+    stepped_node n(theatre(), few_partitions());
+    n.run_until_idle();
+    REQUIRE_FALSE(n.ask("party", {}, party_at({2})).refused);
+    command_request first;
+    first.context = n.system().context_named("party").index;
+    first.command = value::of(party_at({2, 1}));
+    std::shared_ptr<stepped_node::pending> second;
+    n.node().ask(first, [&](const command_answer& a) { second = a.refused ? n.send("party", {}, party_at({1})) : nullptr; });
+    chance random(seed);
+    settle_in_any_order(n, random);
+    REQUIRE(second);
+    CHECK(second->ok());
+    CHECK(taken_seats(n) == numbers{1, 2});
+  }
+}
+
+TEST_CASE("fan-out: given two asks to one aggregate, of which the second records nothing, then the first one's hold does not refuse it") {
+  stepped_node n(theatre(), few_partitions());
+  n.run_until_idle();
+  const auto answer = n.ask("party", {}, seat_critic{3});
+  REQUIRE_FALSE(answer.refused);
+  CHECK(answer.resource.row.as<party>()->places == numbers{3, 3});
 }
 
 TEST_CASE("fan-out: given nobody to ask, then the command fails instead of succeeding without an event") {

@@ -204,10 +204,36 @@ TEST_CASE("nested: money is summed by currency, and a sum beyond 64 bits is refu
   CHECK_FALSE(sums_of({row(1, "KRW"), row(std::numeric_limits<std::int64_t>::max(), "KRW")}, sum).ok());
 }
 
+struct paid_and_refunded {
+  money paid, refunded;
+  static field_list fields() { return {field<&paid_and_refunded::paid>("paid"), field<&paid_and_refunded::refunded>("refunded")}; }
+};
+struct balance : row<"balance", paid_and_refunded> {};
+
+TEST_CASE("nested: given money that is zero in no currency, then its row is summed with the others of its currency") {
+  const auto of = [](money paid, money refunded) {
+    return stored_row{1, 1, value::of(compose<balance>(paid_and_refunded{paid, refunded}))};
+  };
+  const auto sums = sums_of({of({5, "EUR"}, {}), of({7, "EUR"}, {2, "EUR"})}, {});
+  REQUIRE(sums->size() == 1);
+  CHECK(json_of(sums->at(0).row) == R"({"paid":{"amount":12,"currency":"EUR"},"refunded":{"amount":2,"currency":"EUR"}})");
+}
+
+struct birthdays {
+  std::vector<calendar_date> birthdays;
+  static field_list fields() { return {field<&birthdays::birthdays>("birthdays").items(1, 9).is_personal()}; }
+};
+struct family : state<"family", birthdays> {};
+
+TEST_CASE("nested: given a list that needs an item, when it is left out, then the request is refused") {
+  CHECK(read_record(type_of<family>(), nlohmann::json::object()).why().field == "birthdays");
+}
+
 TEST_CASE("nested: a declaration that cannot work is refused with the fix") {
   CHECK_NOTHROW(build([](auto& c) { c.template records<shelf_filled, shelf_emptied, shelf_set_up>(); }));
   CHECK_THROWS_WITH(build([](auto& c) { c.template records<shelf_labelled>(); }), Contains("loses 'lines'"));
   CHECK_THROWS_WITH(build<table>([](auto&) {}), Contains("add .items(fewest, most)"));
+  CHECK_THROWS_WITH(build<family>([](auto&) {}), Contains("could not be erased"));
   CHECK_THROWS_WITH(tree::fields(), Contains("contains itself"));
   CHECK_THROWS_WITH(field<&seat::seat>("seat").items(0, 1), Contains("once for each list"));
   CHECK_THROWS_WITH(field<&lines::lines>("lines").at_least(1), Contains("one of its fields"));
