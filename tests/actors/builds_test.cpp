@@ -1,5 +1,6 @@
 // Views and finders that are added, changed and removed after there are data. Each is built while the node serves, and is either refused
 // or right.
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -49,6 +50,15 @@ class office : public stepped_node {
   static place order_of(std::int64_t amount) { return compose<place>(buyer{"ann"}, price{amount}); }
   /// Lets the actors run, then commits once. False: there was nothing to commit.
   bool round() { return run_actors(), commit(); }
+  /// The builder takes its snapshot when the changes of all others are queued before its step, and not committed.
+  bool round_with_builder_last() {
+    auto& jobs = coordinator().jobs;
+    const auto is_other = [](caf::resumable* job) {
+      return dynamic_cast<caf::scheduled_actor&>(*job).name() != std::string_view("crema.builder");
+    };
+    while (std::stable_partition(jobs.begin(), jobs.end(), is_other) != jobs.begin()) coordinator().run_once();
+    return round();
+  }
   void finish() {
     run_until_idle();
     advance(milliseconds(50));
@@ -232,6 +242,7 @@ TEST_CASE("builds: a view and a finder that come back have what happened meanwhi
 
 TEST_CASE("builds: a finder that is filled while every row changes in each commit has no stale and no missing entry") {
   const auto old = GENERATE(search::none, search::by_buyer);
+  const bool builder_last = GENERATE(false, true);
   office n({.orders_by = search::by_price, .tickets_by_price = true}, data_of({.orders_by = old}));
   CHECK_FALSE(n.find("orders", "findBy", std::int64_t{2500}).ok());
   CHECK_FALSE(n.find("tickets", "findByPrice", std::int64_t{2500}).ok());
@@ -242,7 +253,7 @@ TEST_CASE("builds: a finder that is filled while every row changes in each commi
     for (std::uint64_t id = 1; id < old_orders; ++id) n.send("order", id, compose<reprice>(price{amount}));
     if (amount == 3) n.send("order", old_orders, cancel{});
     n.send("order", {}, office::order_of(amount));
-    REQUIRE(n.round());
+    REQUIRE((builder_last ? n.round_with_builder_last() : n.round()));
     REQUIRE(n.verify().faults == std::vector<std::string>{});
     REQUIRE(amount < 200);
   }
