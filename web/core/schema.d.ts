@@ -69,6 +69,15 @@ export type components = {
             /** Format: int64 */
             upTo: number;
         };
+        build: {
+            /** Format: int64 */
+            done: number;
+            name: string;
+            /** @enum {string} */
+            state: "clearing" | "building" | "removing" | "failed";
+            /** Format: int64 */
+            total: number;
+        };
         causalStep: {
             aggregate: string;
             /** Format: int64 */
@@ -239,6 +248,7 @@ export type components = {
         context: {
             /** Format: int64 */
             awake: number;
+            builds?: components["schemas"]["build"][];
             /** Format: int64 */
             deadLetters: number;
             /** Format: int64 */
@@ -358,6 +368,11 @@ export type components = {
         };
         health: {
             components: {
+                builds?: {
+                    /** @enum {string} */
+                    status: "UP" | "DOWN";
+                    unfinished: components["schemas"]["build"][];
+                };
                 clock?: {
                     /** Format: int64 */
                     jumps: number;
