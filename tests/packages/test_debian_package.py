@@ -138,7 +138,9 @@ def test_the_development_package_depends_on_what_it_links(package, tmp_path):
     Machine.run("dpkg-deb", "--extract", dev, tmp_path)
     linked = re.findall(r'"/.*/(lib.+)"', (tmp_path / "usr/lib/cmake/Crema/CremaLibraries.cmake").read_text())
     owners = {Machine.run("dpkg", "--search", f"*/{name}").split(":")[0] for name in linked}
-    assert depends >= owners | {"g++", "cmake", "ninja-build"} and "libcaf-core0.17" in owners
+    assert depends >= {"g++", "cmake", "ninja-build"} and "libcaf-core0.17" in owners
+    for owner in owners:  # by its name, or by one that it provides
+        assert depends & {owner, *re.split(r"[, ]+", Machine.run("dpkg-query", "--show", "--showformat=${Provides}", owner))}, owner
     assert not [name for name in depends if name.endswith("-dev") or name in ("crema", "systemd", "nodejs", "cargo")]
     assert (tmp_path / "usr/include/crema/serve.hpp").is_file() and (tmp_path / "usr/lib/crema/libcrema_testing.a").is_file()
 
