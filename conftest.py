@@ -2,7 +2,12 @@
 
 import shutil
 
+import _pytest.runner
 import pytest
+
+# pytest sets and removes PYTEST_CURRENT_TEST around each test, and has no option against that. A fixture's thread that copies the
+# environment at that moment, as starting a process or sending a request does, ends with a KeyError.
+_pytest.runner._update_current_test_var = lambda item, when: None
 
 
 @pytest.fixture

@@ -27,7 +27,7 @@ run_tests() {
 }
 
 # What only --all runs, and what only --soak runs, by the names of the tests.
-rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|builds$|nested$|bench$|readme$|library$)'
+rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|builds$|nested$|schema$|bench$|readme$|library$)'
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|tools:schemathesis$)'
 
 [[ -n $soak ]] || say "Everyday tests: some 25 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 20 minutes more.}"

@@ -148,9 +148,7 @@ class Node:
 
     def is_ready(self):
         try:
-            with requests.Session() as asker:
-                asker.trust_env = False  # pytest changes the environment while a thread waits here
-                return asker.get(self.base + "/actuator/health/readiness", timeout=2).status_code == 200
+            return requests.get(self.base + "/actuator/health/readiness", timeout=2).status_code == 200
         except requests.RequestException:
             return False
 
