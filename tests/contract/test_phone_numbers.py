@@ -106,7 +106,7 @@ def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path)
 
 
 def test_a_restore_guesses_no_country(tmp_path):
-    with tarfile.open(pathlib.Path(__file__).parent / "released" / "0.1-cafeteria.tar.gz") as files:
+    with tarfile.open(pathlib.Path(__file__).parent / "format_8" / "cafeteria.tar.gz") as files:
         files.extractall(tmp_path)
     said = run("restore", tmp_path / "data", "--data", tmp_path / "new")
     assert said.returncode == 0 and "name no country" in said.stderr

@@ -15,7 +15,7 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     node.stop()
     data = node.data / "data.mdb"
     content = data.read_bytes()
-    in_row = bytes([2 << 2 | 2, len(product)]) + product.encode()  # as an order's second field: the report's index has the name, too
+    in_row = bytes([0x76, 0xF7, len(product)]) + product.encode()  # as the field productName: the report's index has the name, too
     assert in_row in content
     data.write_bytes(content.replace(in_row, in_row.replace(b"spoilt", b"spoilu")))
     node.start()
