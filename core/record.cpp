@@ -83,6 +83,8 @@ void detail::copy_nested(const field_spec& f, void* member, const nested& from) 
   }
 }
 
+std::string field_spec::stored_key() const { return stored_key(former_types.size()); }
+
 std::string field_spec::stored_key(std::size_t types_before) const {
   return std::string(stored_name) + (types_before == 0 ? "" : "#" + std::to_string(types_before + 1));
 }

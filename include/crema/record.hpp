@@ -141,7 +141,7 @@ struct field_spec {
   std::shared_ptr<const void> default_owner;        ///< of what stored_default refers to
 
   /// "price", or "price#2" for the second type that the field has had.
-  std::string stored_key() const { return stored_key(former_types.size()); }
+  std::string stored_key() const;
   std::string stored_key(std::size_t types_before) const;
 
   /// Whether it is a record or a list. Its value is then `nested`, or null.

@@ -31,3 +31,10 @@ def test_a_public_header_needs_only_the_standard_library(foreign_files_of, heade
 
 def test_a_library_would_be_found(foreign_files_of):
     assert any(file.endswith("/lmdb.h") for file in foreign_files_of("lmdb.h"))
+
+
+def test_clang_reads_them_too(installed):
+    source = "".join(f"#include <{header}>\n" for header in HEADERS)
+    done = subprocess.run(["clang++", "-std=c++20", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{installed[0] / 'include'}", "-x", "c++", "-"],
+                          input=source, capture_output=True, text=True, timeout=300)
+    assert done.returncode == 0, done.stderr
