@@ -18,6 +18,7 @@ data:
       ],
       "cluster.listen": "0.0.0.0:7000",
       "cluster.removeAfterMs": 120000,
+      "cluster.shards": 5,
       "http.drainDelayMs": 5000,
       "security.insecure": true
     }
@@ -133,7 +134,7 @@ spec:
         app.kubernetes.io/instance: crema
         app.kubernetes.io/component: node
       annotations:
-        checksum/settings: 92c4b56237dbb01490b312cae0f81da6909190a27dd63cf290c0df24b2311a81
+        checksum/settings: 67a4152ec1f8e70c6ae9ffdfafa3d47f9e6f0e5874a177a6344f2d3c70162b7a
     spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets CREMA_PORT and others for the Services here, which look like settings.

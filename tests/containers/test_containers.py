@@ -3,6 +3,7 @@
 Debian has no Grafana and no Jaeger, so these are not run.
 """
 
+import json
 import pathlib
 import shutil
 import sys
@@ -129,15 +130,18 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
         except requests.RequestException:
             return None
 
+    def leaders():
+        status = containers.attempt("podman", "exec", "crema-test_n2_1", "crema", "cluster", "status", "--json").stdout
+        return [shard.get("leader") for shard in json.loads(status)["shards"]]
+
     containers.up("door")
     try:
-        assert wait_until(lambda: place("first"), 60, "an order through the door") == "1"
-        status = containers.run("podman", "exec", "crema-test_n2_1", "crema", "cluster", "status")
-        leader = status.split("led by ")[1].split()[0]
-        assert all(name in status for name in ("n1", "n2", "n3"))
+        first = wait_until(lambda: place("first"), 60, "an order through the door")
+        spread = wait_until(lambda: set(now := leaders()) == {"n1", "n2", "n3"} and now, 60, "each node leads a shard", pause_s=0.5)
+        leader = spread[int(first) % len(spread)]
         containers.run("podman", "kill", f"crema-test_{leader}_1")
-        assert wait_until(lambda: place("second"), 20, "an order after the loss") == "2"
-        assert place("first") == "1"
+        assert int(wait_until(lambda: place("second"), 20, "an order after the loss")) == int(first) + len(spread)
+        assert wait_until(lambda: place("first"), 20, "the first order, repeated") == first
         containers.run("podman", "start", f"crema-test_{leader}_1")
         wait_until(lambda: containers.is_well(leader), 30, f"{leader} is back")
         containers.run("podman", "stop", "-t", "30", f"crema-test_{leader}_1")

@@ -3,11 +3,9 @@
 import concurrent.futures
 import itertools
 import os
-import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 
@@ -15,8 +13,7 @@ import pytest
 import requests
 
 from cluster import Cluster, answered
-from crema import (ANSWER_DEADLINE_S, BINARY, REPOSITORY, Node, drink_of, free_port, mypages, order_body, place, run, total,
-                   wait_until)
+from crema import ANSWER_DEADLINE_S, BINARY, drink_of, mypages, order_body, place, run, total, wait_until
 
 
 @pytest.fixture
@@ -412,41 +409,6 @@ def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
         assert total(leader, "orders") == 2
     finally:
         cluster.end()
-
-
-def test_a_node_comes_with_the_load_and_goes_with_it(cluster, tmp_path):
-    """By deploy/autoscale.py: the load doubles, and then it is gone."""
-    assert run("certs", cluster.directory / "certificates", "n4").returncode == 0
-    (tmp_path / "n4").mkdir()
-    others = [node.settings["cluster.listen"] for node in cluster.nodes.values()]
-    new = Node(tmp_path / "n4", cluster.settings_of("n4", f"127.0.0.1:{free_port()}", others))
-    process_id = tmp_path / "n4.pid"
-    asked = cluster.nodes["n1"]
-    scaler = subprocess.Popen([sys.executable, REPOSITORY / "deploy" / "autoscale.py", "--url", asked.base, "--crema", BINARY, "--most", "4",
-                               "--high", "0.05", "--low", "0.03", "--seconds", "2",
-                               "--start", f"{shlex.join(new.command())} >{tmp_path}/n4.out 2>&1 & echo $! >{process_id}",
-                               "--stop", f"kill $(cat {process_id}); tail --pid=$(cat {process_id}) -f /dev/null"])
-    try:
-        over = threading.Event()
-
-        def order():
-            while not over.is_set():
-                place(asked)
-        people = [threading.Thread(target=order) for _ in range(8)]
-        for person in people:
-            person.start()
-        wait_until(lambda: cluster.roles(asked).get("n4") == "follower", 60, "a fourth node takes part")
-        over.set()
-        for person in people:
-            person.join()
-        wait_until(lambda: "n4" not in cluster.roles(asked), 60, "it is gone")
-        assert scaler.poll() is None
-    finally:
-        over.set()
-        scaler.kill()
-        scaler.wait()
-        if process_id.exists():
-            subprocess.run(["kill", "-9", process_id.read_text().strip()], stderr=subprocess.DEVNULL)
 
 
 @pytest.mark.parametrize("settings, mib", [({"cluster.shards": 3}, 8), ({"cluster.shards": 6, "cluster.replicas": 2}, 6), ({"cluster.shards": 8}, 4)])

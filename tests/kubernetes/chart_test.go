@@ -349,6 +349,8 @@ func TestRefusals(t *testing.T) {
 		{"everything", "settings: {security.keysFile: a}", "one value only"},
 		{"everything", "autoscaling: {nodesMax: 6}", "less than twice as many"},
 		{"everything", "extraNodes: 1", "The autoscaler owns the number of nodes"},
+		{"everything", "shards: 4", "an added node would lead nothing"},
+		{"cluster", "settings: {cluster.shards: 3}", "use the value shards"},
 		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},
 	} {
 		values, err := chartutil.ReadValues([]byte(refused.values))

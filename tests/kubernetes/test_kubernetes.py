@@ -11,6 +11,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
+from cluster import answered, shards_led  # noqa: E402
 from crema import REPOSITORY, free_port, order_body, run, total, wait_until  # noqa: E402
 from pods import Release  # noqa: E402
 from siege import Siege  # noqa: E402
@@ -115,8 +116,8 @@ def test_one_node_becomes_three(tmp_path):
     try:
         running.append(upgrade("alone", "nodes: 1").pod(0).start())
         assert running[0].post("/orders", json=order_body()).status_code == 201
-        replace(upgrade("one", "nodes: 1, cluster: {secret: crema-links}").pod(0))
-        three = upgrade("three", "nodes: 3, cluster: {secret: crema-links}")
+        replace(upgrade("one", "nodes: 1, shards: 1, cluster: {secret: crema-links}").pod(0))
+        three = upgrade("three", "nodes: 3, shards: 1, cluster: {secret: crema-links}")
         running += [three.pod(number).launch() for number in (1, 2)]
         for pod in running:
             wait_until(pod.is_ready_or_dead, 30, "readiness")
@@ -166,18 +167,29 @@ def test_a_rolling_update_fails_no_request(pods, tmp_path):
     assert total(pods[0], "orders") >= figures["successful_transactions"] > 0
 
 
-def test_a_node_that_was_scaled_away_is_taken_out_of_the_cluster(pods):
+def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pods):
     first, last = pods[0], pods[3]
 
     def members():
-        return {node["node"] for node in first.get("/actuator/cluster").json()["nodes"]}
+        return {node["node"] for shard in first.get("/actuator/cluster").json()["shards"] for node in shard["nodes"]}
 
     last.start()
     wait_until(lambda: members() == {*NODES, "crema-3"}, 30, "a fourth node takes part")
+    wait_until(lambda: all(shards_led(pod) for pod in pods), 60, "each node leads a shard", pause_s=0.2)
+
+    def carries_load():
+        """It commits orders that another node was asked for, and the autoscaler's metric shows load."""
+        for customer in range(20):
+            assert answered(lambda: first.post("/orders", json=order_body(f"010{customer:08}"))).status_code == 201
+        metrics = last.get("/actuator/prometheus").text
+        series = ('crema_bulkhead_calls_total{context="payment",result="answered"', "crema_cluster_load")
+        return all(any(float(line.split()[-1]) > 0 for line in metrics.splitlines() if line.startswith(name)) for name in series)
+
+    wait_until(carries_load, 30, "the added node carries load")
     last.stop()
     wait_until(lambda: members() == set(NODES), 30, "the cluster forgets it")
     last.start()  # scaled out again, on the volume that it had
-    wait_until(lambda: "crema-3" in members(), 30, "it is back")
+    wait_until(lambda: shards_led(last), 60, "it leads again", pause_s=0.2)
 
 
 def test_no_command_of_ours_changes_a_field_that_helm_owns():

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import subprocess
 import threading
 
@@ -26,6 +27,11 @@ def back_up(node, directory):
         assert made.returncode == 0 or "ask again" in made.stderr, made.stderr
         return made.returncode == 0
     wait_until(is_made, 60, "a backup")
+
+
+def shards_led(node):
+    """In a cluster with several shards."""
+    return {int(shard) for shard in re.findall(r'^crema_cluster_leads{shard="(\d+)"} 1$', node.get("/actuator/prometheus").text, re.MULTILINE)}
 
 
 class Cluster:

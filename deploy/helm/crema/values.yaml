@@ -15,6 +15,10 @@ nodes: 1
 # More nodes, fewer than `nodes`. They come and go without a restart of the others. Use this instead of `kubectl scale`.
 extraNodes: 0
 
+# Of a cluster; a node that stands alone has one. Each shard has one leader, so choose at least as many as there will ever be nodes.
+# Only a restore changes the number later.
+shards: 5
+
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610
 settings: {}
@@ -70,7 +74,7 @@ serviceMonitor:
   interval: 15s
   labels: {}
 
-# More nodes answer more reads, but carry out no more changes. Needs an adapter that serves crema_cluster_load as a custom metric.
+# An added node takes over the leadership of a shard. Needs an adapter that serves crema_cluster_load as a custom metric.
 autoscaling:
   enabled: false
   nodesMax: 5

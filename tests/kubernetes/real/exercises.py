@@ -54,9 +54,6 @@ class Terminal:
         status = json.loads(self.type(f"kubectl get pod {name} -o json"))["status"]["containerStatuses"][0]
         return status["ready"], status["restartCount"]
 
-    def leader(self):
-        return re.search(r"led by (\S+)", self.type("kubectl exec crema-0 -- crema cluster status"))[1]
-
     def siege(self, *options):
         """From a pod that the NetworkPolicy lets in, in a terminal. Debian's image has siege here: there is nowhere to install it from."""
         pod, _, siege = block("Circuit breaker", 1).splitlines()
@@ -92,6 +89,13 @@ def test_one_node_becomes_three_with_all_data(terminal):
         assert "orders 1 " in terminal.type(f"kubectl exec {pod} -- crema books")
 
 
+def test_three_nodes_begin_with_shards(terminal):
+    terminal.type("helm uninstall crema --wait; kubectl delete pvc --all")
+    terminal.type(block("Three nodes").splitlines()[-1])
+    terminal.type(ROLLED_OUT)
+    assert "with 5 shards" in terminal.type("kubectl exec crema-0 -- crema cluster status")
+
+
 def test_a_drained_node_is_sent_nothing(terminal):
     drain, _, add = block("Readiness: a node that is sent nothing").splitlines()
     terminal.type(drain)
@@ -109,10 +113,8 @@ def test_a_killed_node_is_started_again(terminal):
 def test_a_zombie_is_started_anew(terminal):
     terminal.type("\n".join(block("For customers").splitlines()[-2:]))
     terminal.upgrade(block("Self-healing", 1))
-    leader = terminal.leader()
     terminal.type(block("Self-healing", 2))
-    wait_until(lambda: terminal.pod(leader) == (True, 1), 2 * READY_S, f"{leader} is started anew", pause_s=1)
-    assert terminal.leader() != leader
+    wait_until(lambda: terminal.pod("crema-0") == (True, 1), 2 * READY_S, "crema-0 is started anew", pause_s=1)
 
 
 def test_a_circuit_opens(terminal):

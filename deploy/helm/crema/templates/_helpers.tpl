@@ -85,6 +85,7 @@ volumes:
 {{- range $name := list "data.directory" "http.listen" "kafka.listen" "kafka.advertise" "cluster.node" "cluster.listen" "cluster.advertise" "cluster.join" "cluster.authorityFile" "cluster.certificateFile" "cluster.keyFile" }}
 {{- if or (hasKey $s $name) (hasKey $f $name) }}{{ fail (printf "%s is set by the chart; leave it out of settings and secretFiles." $name) }}{{ end }}
 {{- end }}
+{{- if hasKey $s "cluster.shards" }}{{ fail "cluster.shards is set by the chart; use the value shards instead." }}{{ end }}
 {{- range $name, $_ := $f }}
 {{- if hasKey $s $name }}{{ fail (printf "%s is in settings and in secretFiles; it can have one value only." $name) }}{{ end }}
 {{- end }}
@@ -114,6 +115,9 @@ volumes:
 {{- $most := int .Values.autoscaling.nodesMax }}
 {{- if or (le $most $founders) (ge $most (mul 2 $founders)) }}
 {{- fail (printf "autoscaling.nodesMax is %d, but must be more than nodes (%d) and less than twice as many: all nodes that were added may go at the same time, and the others have to be a majority without them." $most $founders) }}
+{{- end }}
+{{- if gt $most (int .Values.shards) }}
+{{- fail (printf "autoscaling.nodesMax is %d, but shards is %d, so an added node would lead nothing. Lower nodesMax, or begin the cluster with more shards." $most (int .Values.shards)) }}
 {{- end }}
 {{- end }}
 {{- end }}
