@@ -43,9 +43,10 @@ view_copier::view_copier(const system_declaration& system, const storage::store&
       records_(all_views(system)),
       metrics_(metrics),
       failures_(metrics.make_counter("crema_view_copy_failures_total", "Times that the database of the copied views failed")) {
-  refresh_ = metrics.add_refresh([this] {
-    if (position_ != 0)
-      metrics_.make_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet").set(static_cast<double>(behind()));
+  refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
+    if (position_ == 0) return;
+    if (!lag) lag = metrics_.make_scoped_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet");
+    lag->set(static_cast<double>(behind()));
   });
   thread_ = std::jthread([this](const std::stop_token& stop) {
     process::schedule_as_batch();

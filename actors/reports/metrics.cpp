@@ -1,4 +1,5 @@
 // The metrics that are sampled when somebody asks for them. Those that count events are made where these happen.
+// The gauges end with the sampler, so a node that has lost the leadership of a shard no longer reports them.
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -12,36 +13,10 @@
 
 namespace crema::actors {
 
-namespace {
-
-// They fall to 0 when the node ends. Else a node that has lost the leadership would keep an alert firing.
-struct service_gauges {
-  telemetry::gauge paused, misconfigured, oldest_age;
-  ~service_gauges() {
-    for (const auto& g : {paused, misconfigured, oldest_age}) g.set(0);
-  }
-};
-
-std::function<void()> service_sampler(services& shared, const context_declaration& service) {
-  const auto gauge = [&](const char* name, const char* help) { return shared.metrics.make_gauge(name, help, {{"context", service.name}}); };
-  const std::shared_ptr<service_gauges> gauges(new service_gauges{
-      gauge("crema_service_paused", "1: the calls to an external service are paused after a restore"),
-      gauge("crema_service_misconfigured", "1: a setting of an external service is missing, or it refuses the credentials"),
-      gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet")});
-  return [&shared, &service, gauges] {
-    const auto& status = shared.contexts[service.index].service;
-    gauges->paused.set(status.paused ? 1 : 0);
-    gauges->misconfigured.set(missing_setting(shared, service).empty() && status.unauthorized.get().empty() ? 0 : 1);
-    gauges->oldest_age.set(std::chrono::duration<double>(oldest_call_age(shared, service).value_or(milliseconds(0))).count());
-  };
-}
-
-}  // namespace
-
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time) {
   std::vector<std::function<void()>> samplers;
   const auto gauge = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
-    samplers.emplace_back([metric = shared.metrics.make_gauge(name, help, of), read] { metric.set(read()); });
+    samplers.emplace_back([metric = shared.metrics.make_scoped_gauge(name, help, of), read] { metric->set(read()); });
   };
   // Shows as a counter what others count in a number of their own.
   const auto counter = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
@@ -62,7 +37,12 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     counter("crema_restarts_total", "Restarts since the start of the node, by context", value_of(c.restarts), of);
     counter("crema_dead_letters_total", "Messages given up since the start of the node, by context", value_of(c.dead_letters), of);
     if (context.service) {
-      samplers.push_back(service_sampler(shared, context));
+      const auto is_misconfigured = [&] { return !missing_setting(shared, context).empty() || !c.service.unauthorized.get().empty(); };
+      const auto age_s = [&] { return std::chrono::duration<double>(oldest_call_age(shared, context).value_or(milliseconds(0))).count(); };
+      gauge("crema_service_paused", "1: the calls to an external service are paused after a restore", value_of(c.service.paused), of);
+      gauge("crema_service_misconfigured", "1: a setting of an external service is missing, or it refuses the credentials",
+            is_misconfigured, of);
+      gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet", age_s, of);
     } else {
       gauge("crema_notification_receivers_failing", "Receivers of notifications who could not be told lately",
             value_of(c.failing_receivers), of);
@@ -81,30 +61,33 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   gauge("crema_store_memory_bytes", "What is in the log and not in the data file yet, in memory", [usage] { return usage->memory_bytes; });
   counter("crema_scrubbed_bytes_total", "Stored bytes compared with their checksums", value_of(shared.scrub.bytes));
   counter("crema_scrub_rounds_total", "How often all that is stored was compared", value_of(shared.scrub.rounds));
-  gauge("crema_damaged_values", "Stored values that the last scrub found damaged", value_of(shared.scrub.damaged));
+  // This one stays: the damage is on this node's disk, whichever node leads.
+  const auto damaged = shared.metrics.make_gauge("crema_damaged_values", "Stored values that the last scrub found damaged");
+  samplers.emplace_back([damaged, read = value_of(shared.scrub.damaged)] { damaged.set(read()); });
   counter("crema_clock_jumps_total", "Jumps of the machine's clock that the node followed", [&time] { return time.look().jumps; });
   counter("crema_store_commits_waited_seconds_total", "Time that commits waited, as the data file could not take as much as came",
           [usage] { return std::chrono::duration<double>(usage->commits_waited).count(); });
-  std::vector<telemetry::gauge> broken;  // by book
+  std::vector<std::shared_ptr<const telemetry::gauge>> broken;  // by book
   for (const auto& b : shared.system.books)
-    broken.push_back(shared.metrics.make_gauge("crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes",
-                                               {{"book", b.name}}));
+    broken.push_back(shared.metrics.make_scoped_gauge(
+        "crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes", {{"book", b.name}}));
 
   // Builds are planned only at a start.
-  std::vector<std::pair<storage::derived_ref, telemetry::gauge>> progress;
+  std::vector<std::pair<storage::derived_ref, std::shared_ptr<const telemetry::gauge>>> progress;
   for (const auto& b : readable_builds(shared.store))
     if (b.phase != storage::build_phase::removing)
-      progress.emplace_back(b.of, shared.metrics.make_gauge("crema_build_progress_ratio",
-                                                            "How much of a view or finder is built, from 0 to 1", {{"name", b.name}}));
-  const auto unfinished = shared.metrics.make_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
-  const auto failed = shared.metrics.make_gauge("crema_builds_failed", "Builds of views and finders whose last step failed");
+      progress.emplace_back(
+          b.of, shared.metrics.make_scoped_gauge("crema_build_progress_ratio", "How much of a view or finder is built, from 0 to 1",
+                                                 {{"name", b.name}}));
+  const auto unfinished = shared.metrics.make_scoped_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
+  const auto failed = shared.metrics.make_scoped_gauge("crema_builds_failed", "Builds of views and finders whose last step failed");
   samplers.emplace_back([&shared, progress, unfinished, failed] {
     const auto builds = readable_builds(shared.store);
-    unfinished.set(static_cast<double>(builds.size()));
-    failed.set(static_cast<double>(std::ranges::count(builds, true, &storage::build_state::failed)));
+    unfinished->set(static_cast<double>(builds.size()));
+    failed->set(static_cast<double>(std::ranges::count(builds, true, &storage::build_state::failed)));
     for (const auto& [of, ratio] : progress) {
       const auto b = std::ranges::find(builds, of, &storage::build_state::of);
-      ratio.set(b == builds.end() ? 1 : b->total == 0 ? 0 : static_cast<double>(b->done) / static_cast<double>(b->total));
+      ratio->set(b == builds.end() ? 1 : b->total == 0 ? 0 : static_cast<double>(b->done) / static_cast<double>(b->total));
     }
   });
 
@@ -115,7 +98,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     }
     for (const auto& sample : samplers) sample();
     const auto books = shared.books.look(shared.time.wall(), shared.settings.books_pending).books;
-    for (std::size_t i = 0; i < broken.size(); ++i) broken[i].set(static_cast<double>(books[i].broken + books[i].groups_broken));
+    for (std::size_t i = 0; i < broken.size(); ++i) broken[i]->set(static_cast<double>(books[i].broken + books[i].groups_broken));
   };
 }
 

@@ -61,12 +61,12 @@ void history::take(const reading& r, totals& t, point& p) const {
   if (r.name == "crema_http_requests_total" || r.name == "crema_http_request_seconds") return take_request(r, label(r, "route"), t);
   if (label(r, "system") != system_) return;
   if (r.name == "crema_journal_commit_seconds") {
-    t.commits = static_cast<double>(r.count);
-    t.commit_seconds = r.value;
+    t.commits += static_cast<double>(r.count);
+    t.commit_seconds += r.value;
   }
   if (r.name == "crema_restarts_total") t.restarts += r.value;
   if (r.name == "crema_dead_letters_total") t.dead_letters += r.value;
-  if (r.name == "crema_awake_aggregates") at(p, figure::active) = r.value;
+  if (r.name == "crema_awake_aggregates") at(p, figure::active) += r.value;
   if (r.name == "crema_mailbox_depth" || r.name == "crema_journal_queue") at(p, figure::queue) += r.value;
 }
 
@@ -89,9 +89,6 @@ void history::add(const std::vector<reading>& all, std::uint64_t next_offset, co
   auto p = nothing_known();
   at(p, figure::queue) = at(p, figure::active) = 0;
   for (const auto& r : all) take(r, t, p);
-  // What once led a cluster still has the figures of its last moment.
-  const bool follows = std::any_of(all.begin(), all.end(), [](const auto& r) { return r.name == "crema_cluster_leads" && r.value == 0; });
-  if (follows) at(p, figure::queue) = at(p, figure::active) = 0;
   at(p, figure::memory_mb) = process.memory_bytes / 1e6;
   t.cpu_seconds = process.cpu_seconds;
   t.events = static_cast<double>(next_offset);

@@ -51,6 +51,7 @@ struct metrics::impl {
   families<prometheus::Counter> counters;
   families<prometheus::Gauge> gauges;
   families<prometheus::Histogram> histograms;
+  std::map<const prometheus::Gauge*, std::size_t> scoped_handles;  // how many each series has
 
   std::mutex refreshes_lock;
   std::map<int, std::function<void()>> refreshes;
@@ -88,6 +89,27 @@ gauge metrics::make_gauge(const std::string& name, const std::string& help, cons
   gauge handle;
   handle.impl_ = &impl_->family(impl_->gauges, prometheus::BuildGauge(), name, help).Add(to_labels(l, always_));
   return handle;
+}
+
+std::shared_ptr<const gauge> metrics::make_scoped_gauge(const std::string& name, const std::string& help, const labels& l) {
+  auto handle = std::make_unique<gauge>();
+  std::unique_lock lock(impl_->families_lock);
+  auto* const family = &impl_->family(impl_->gauges, prometheus::BuildGauge(), name, help);
+  auto* const series = &family->Add(to_labels(l, always_));
+  ++impl_->scoped_handles[series];
+  lock.unlock();
+  handle->impl_ = series;
+  // Weak, as a refresh may own the handle.
+  const auto release = [owner = std::weak_ptr(impl_), family, series](const gauge* last) {
+    delete last;
+    const auto all = owner.lock();
+    if (!all) return;
+    const std::lock_guard removing(all->families_lock);
+    if (--all->scoped_handles[series] > 0) return;
+    all->scoped_handles.erase(series);
+    family->Remove(series);
+  };
+  return {handle.release(), release};
 }
 
 histogram metrics::make_histogram(const std::string& name, const std::string& help, const std::vector<double>& bounds, const labels& l) {

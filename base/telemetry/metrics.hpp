@@ -69,6 +69,9 @@ class metrics {
   /// Prometheus does not allow, or one that is already of another kind: a bug.
   counter make_counter(const std::string& name, const std::string& help, const labels& l = {});
   gauge make_gauge(const std::string& name, const std::string& help, const labels& l = {});
+  /// The series ends with its last handle. For what may end before the process does, such as a leader's actors: their last value would
+  /// keep an alert firing. Never call make_gauge for the same series.
+  std::shared_ptr<const gauge> make_scoped_gauge(const std::string& name, const std::string& help, const labels& l = {});
   /// `bounds`: upper bounds of the buckets, ascending.
   histogram make_histogram(const std::string& name, const std::string& help, const std::vector<double>& bounds, const labels& l = {});
   /// `refresh` is called before each reading, to set gauges that are cheaper to read than to keep. Returns an id for remove_refresh,

@@ -601,11 +601,13 @@ void shard_host::show_metrics() {
                                     term = m.make_gauge("crema_cluster_term", "Which lead it is: it grows with each fail-over"),
                                     applied = m.make_gauge("crema_cluster_applied", "How far this node's copy has come in the common log"),
                                     load = m.make_gauge("crema_cluster_load", "Share of its processors' time that this node takes"),
+                                    nodes = m.make_gauge("crema_cluster_nodes", "Nodes of the cluster, as this one knows them"),
                                     up = m.make_gauge("crema_cluster_links_up", "Other nodes that this one reaches")]() mutable {
     const auto all = links_->state();
     up.set(static_cast<double>(std::count_if(all.begin(), all.end(), [](const auto& l) { return l.up; })));
     const std::lock_guard lock(shown_mutex_);
     leads.set(shown_.agreement.as == role::leader ? 1 : 0);
+    nodes.set(static_cast<double>(shown_.nodes.size()));
     term.set(static_cast<double>(shown_.agreement.term));
     applied.set(static_cast<double>(shown_.applied));
     load.set(static_cast<double>(reports_[parts_.owner.node].of.load_permille) / 1000);

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Each is about something that somebody has to do: `description` says what, and `runbook_url` is the page of this
-# source tree that says more. To scrape nodes, give their job a name with "crema" in it.
+# source tree that says more. To scrape nodes, give their job a name with "crema" in it. Each cluster needs its own job, or namespace.
 groups:
   - name: crema
     rules:
@@ -28,7 +28,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "In the book '{{ $labels.book }}' of {{ $labels.instance }}, {{ $value }} numbers do not agree"
+          summary: "In the book '{{ $labels.book }}' of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, {{ $value }} numbers do not agree"
           description: "`crema books` names them. A context is stopped, or a message failed: `crema outbox`, `crema deadletters list`."
           runbook_url: docs/operations.md#the-books
 
@@ -37,7 +37,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot undo {{ $value }} steps of failed requests, so it is not ready"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot undo {{ $value }} steps of failed requests"
           description: "`crema holds` shows each step with its last error. Repair the cause: the next try succeeds."
           runbook_url: docs/errors/node/undo-fails.md
 
@@ -45,7 +45,7 @@ groups:
         expr: crema_damaged_values > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} stored values of {{ $labels.instance }} are damaged"
+          summary: "{{ $value }} stored values of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} are damaged"
           description: The disk or the memory is failing. Copy the data directory before anything else, then run `crema verify` on the copy.
           runbook_url: docs/errors/node/corrupt-data.md
 
@@ -55,7 +55,7 @@ groups:
             and min_over_time(crema_outbox_depth[10m]) > max_over_time(crema_outbox_depth[10m] offset 15m)
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} messages wait for {{ $labels.context }} on {{ $labels.instance }}, more and more"
+          summary: "{{ $value }} messages wait for {{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, more and more"
           description: "`crema outbox` says why they wait. At runtime.outboxMax, requests that would add to them are refused."
           runbook_url: docs/stuck.md#which-messages-wait
 
@@ -64,7 +64,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot call {{ $labels.context }}: a setting is missing, or its key is refused"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot call {{ $labels.context }}: a setting is missing, or its key is refused"
           description: "`crema calls list` names the setting. Calls wait, and none is lost."
           runbook_url: docs/errors/node/calls-wait.md
 
@@ -73,7 +73,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Calls of {{ $labels.instance }} to {{ $labels.context }} are still paused after a restore"
+          summary: "Calls of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} to {{ $labels.context }} are still paused after a restore"
           description: "Compare `crema calls list` with the service's records, then run `crema calls resume`."
           runbook_url: docs/errors/node/calls-wait.md#paused-after-a-restore
 
@@ -81,15 +81,18 @@ groups:
         expr: crema_call_oldest_age_seconds > 900
         labels: {severity: warning}
         annotations:
-          summary: "A call of {{ $labels.instance }} to {{ $labels.context }} has had no result for {{ $value | humanizeDuration }}"
+          summary: "A call of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} to {{ $labels.context }} has had no result for {{ $value | humanizeDuration }}"
           description: "`crema calls list` says why it waits. It is retried automatically."
           runbook_url: docs/errors/node/calls-wait.md
 
+      # The series begins when a node first leads the shard. increase() misses what was counted before its first sample.
       - alert: CremaDeadLetters
-        expr: increase(crema_dead_letters_total[15m]) > 0
+        expr: |
+          increase(crema_dead_letters_total[15m]) > 0
+            or (crema_dead_letters_total > 0 unless crema_dead_letters_total offset 15m) and on (job, instance) up offset 15m == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.context }} on {{ $labels.instance }} could not handle a message"
+          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} could not handle a message"
           description: "`crema deadletters list` shows the error. Repair the cause, then replay the message."
           runbook_url: docs/errors/node/dead-letters.md
 
@@ -97,7 +100,7 @@ groups:
         expr: increase(crema_restarts_total[15m]) > 5
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.context }} on {{ $labels.instance }} fails again and again"
+          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} fails again and again"
           description: "`crema supervisors` shows who fails, and why. If it goes on, the node stops."
           runbook_url: docs/errors/node/restart-intensity.md
 
@@ -106,7 +109,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.context }} on {{ $labels.instance }} is not asked any more, as it failed too often"
+          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is not asked any more, as it failed too often"
           description: Requests that need it get 503. /actuator/circuitbreakers says why the circuit opened. It closes by itself once calls succeed.
           runbook_url: docs/stuck.md#requests-are-refused
 
@@ -115,14 +118,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot copy its views to PostgreSQL"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot copy its views to PostgreSQL"
           description: The node's log has the database's words. Orders and pages go on, and the copy takes up where it was.
           runbook_url: docs/postgresql.md#when-the-database-is-slow-or-away
 
       - alert: CremaDiskSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (rate(crema_journal_commit_seconds_bucket[5m]))) > 0.1
-            or sum by (job, instance) (rate(crema_store_commits_waited_seconds_total[5m])) > 0.05
+            or max by (job, instance) (rate(crema_store_commits_waited_seconds_total[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -131,28 +134,32 @@ groups:
           runbook_url: docs/errors/node/slow-disk.md
 
       - alert: CremaClusterHasNoLeader
-        expr: sum by (job) (crema_cluster_leads) == 0
+        expr: sum by (namespace, job, shard) (crema_cluster_leads) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No node of {{ $labels.job }} leads, so every request gets 503
-          description: "`crema cluster status` says which nodes are missing. Start them: more than half are needed."
+          summary: "No node of {{ $labels.job }} reports that it leads{{ with $labels.shard }} shard {{ . }}{{ end }}"
+          description: "Requests that need a shard without a leader fail. `crema cluster status` names the missing nodes: start them."
           runbook_url: docs/cluster.md#what-may-happen
 
+      # `for` is longer than the chart's cluster.removeAfterMs, so a node that was scaled away raises no alert.
       - alert: CremaClusterNodeLost
-        expr: crema_cluster_links_up < max_over_time(crema_cluster_links_up[1d])
-        for: 2m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} reaches fewer other nodes than before"
-          description: "`crema cluster status` names the lost one. Start it again, or repair the network. If you removed it, silence this for a day."
-          runbook_url: docs/cluster.md#what-may-happen
-
-      - alert: CremaClusterNodeBehind
-        expr: crema_cluster_applied < on (job) group_left () max by (job) (crema_cluster_applied offset 1m)
+        expr: max without (shard) (crema_cluster_nodes - 1 - crema_cluster_links_up) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is more than a minute behind the other nodes"
+          summary: "{{ $labels.instance }} cannot reach {{ $value }} of the other nodes"
+          description: "`crema cluster status` names them. Start them, repair the network, or run `crema cluster remove`."
+          runbook_url: docs/cluster.md#what-may-happen
+
+      # Each shard has its own log. No node can catch up in a shard without a leader, which has its own alert.
+      - alert: CremaClusterNodeBehind
+        expr: |
+          crema_cluster_applied < on (namespace, job, shard) group_left () max by (namespace, job, shard) (crema_cluster_applied offset 1m)
+            and on (namespace, job, shard) crema_cluster_leads == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is more than a minute behind the other nodes"
           description: Its disk, its processors or its network are too slow. While it is behind, the cluster may not survive the loss of another node.
           runbook_url: docs/cluster.md#what-may-happen

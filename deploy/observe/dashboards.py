@@ -31,7 +31,7 @@ def quantiles(histogram):
 CONTEXT = "{{system}} {{context}}"  # a node with one system has no label `system`
 BY_CONTEXT = ("system", "context")
 STATES = {0: ("closed", "green"), 1: ("open", "red"), 2: ("half open", "orange")}
-LEADS = {0: ("follows", "blue"), 1: ("leads", "green")}
+LEADS = {0: ("no leader", "red"), 1: ("has a leader", "green")}
 STATUS = "Requests by status", "reqps", {"{{status}}": rate("crema_http_requests_total", "status")}
 ANSWER_TIME = "Time to answer", "s", quantiles("crema_http_request_seconds")
 COMMIT_TIME = "Time of a commit", "s", quantiles("crema_journal_commit_seconds")
@@ -88,18 +88,19 @@ DASHBOARDS = {
         COMMIT_TIME,
         ("Appends in a commit", "short", quantiles("crema_journal_batch_records")),
         ("Commits", "ops", {"{{instance}} {{system}}": rate("crema_journal_commit_seconds_count", "instance", "system")}),
-        ("Appends that wait for a commit", "short", {"{{instance}} {{system}}": "crema_journal_queue"}),
-        ("Not in the data file yet", "bytes", {"{{instance}} {{system}}": "crema_store_memory_bytes"}),
+        ("Appends that wait for a commit", "short", {"{{instance}} {{system}}": gauge("crema_journal_queue", "instance", "system")}),
+        ("Not in the data file yet", "bytes", {"{{instance}} {{system}}": gauge("crema_store_memory_bytes", "instance", "system")}),
         ("Share of the time that commits were slowed down", "percentunit",
-         {"{{instance}} {{system}}": "rate(crema_store_commits_waited_seconds_total[$__rate_interval])"}),
+         {"{{instance}} {{system}}": "max by (instance, system) (rate(crema_store_commits_waited_seconds_total[$__rate_interval]))"}),
     ]),
     "cluster": ("Crema: cluster", {}, [
-        ("Who leads", "short", {"{{instance}}": "crema_cluster_leads"}, LEADS),
-        ("Fail-overs", "short", {"term": "max by (job) (crema_cluster_term)"}),
-        ("Entries of the common log behind the first", "short",
-         {"{{instance}}": "max by (job) (crema_cluster_applied) - on (job) group_right () crema_cluster_applied"}),
-        ("Other nodes in reach", "short", {"{{instance}}": "crema_cluster_links_up"}),
-        ("Processors' time taken", "percentunit", {"{{instance}}": "crema_cluster_load"}),
+        ("Leaders, by shard", "short", {"{{job}} {{shard}}": "max by (job, shard) (crema_cluster_leads)"}, LEADS),
+        ("Shards that a node leads", "short", {"{{instance}}": gauge("crema_cluster_leads", "instance")}),
+        ("Terms, by shard", "short", {"{{job}} {{shard}}": "max by (job, shard) (crema_cluster_term)"}),
+        ("Log entries behind, in a node's worst shard", "short",
+         {"{{instance}}": "max by (instance) (max by (job, shard) (crema_cluster_applied) - on (job, shard) group_right () crema_cluster_applied)"}),
+        ("Other nodes in reach", "short", {"{{instance}}": "min by (instance) (crema_cluster_links_up)"}),
+        ("Processors' time taken", "percentunit", {"{{instance}}": "max by (instance) (crema_cluster_load)"}),
     ]),
 }
 

@@ -25,6 +25,7 @@ tests:
       - {series: 'crema_store_commits_waited_seconds_total{job="crema", instance="a"}', values: '0+0.1x60'}
       - {series: 'crema_cluster_leads{job="crema", instance="a"}', values: '1x20 0 0x39'}
       - {series: 'crema_cluster_leads{job="crema", instance="b"}', values: '0x20 0 1x39'}
+      - {series: 'crema_cluster_nodes{job="crema", instance="a"}', values: '2x60'}
       - {series: 'crema_cluster_links_up{job="crema", instance="a"}', values: '1x20 0 1x39'}
       - {series: 'crema_cluster_applied{job="crema", instance="a"}', values: '0+1000x60'}
       - {series: 'crema_cluster_applied{job="crema", instance="b"}', values: '0 0+1000x59'}
@@ -151,7 +152,9 @@ tests:
 
   - name: one node of three is gone, and nobody knows its address any more
     interval: 30s
-    input_series: [{series: 'crema_cluster_links_up{instance="a"}', values: '2x10 1x150'}]
+    input_series:
+      - {series: 'crema_cluster_nodes{instance="a"}', values: '3x160'}
+      - {series: 'crema_cluster_links_up{instance="a"}', values: '2x10 1x150'}
     promql_expr_test:
       - {eval_time: 6m, expr: *firing, exp_samples: []}
       - {eval_time: 70m, expr: *firing, exp_samples: [{labels: '{alertname="CremaClusterNodeLost", severity="warning", instance="a"}', value: 1}]}
@@ -161,6 +164,38 @@ tests:
     input_series:
       - {series: 'crema_cluster_applied{job="crema", instance="a"}', values: '0+1000x40'}
       - {series: 'crema_cluster_applied{job="crema", instance="b"}', values: '0+500x40'}
+      - {series: 'crema_cluster_leads{job="crema", instance="a"}', values: '1x40'}
     promql_expr_test:
       - {eval_time: 5m, expr: *firing, exp_samples: []}
       - {eval_time: 10m, expr: *firing, exp_samples: [{labels: '{alertname="CremaClusterNodeBehind", severity="warning", instance="b"}', value: 1}]}
+
+  - name: a node is scaled away, and removed two minutes later
+    interval: 30s
+    input_series:
+      - {series: 'crema_cluster_nodes{instance="a"}', values: '4x15 3x30'}
+      - {series: 'crema_cluster_links_up{instance="a"}', values: '3x10 2x35'}
+    promql_expr_test:
+      - {eval_time: 7m30s, expr: *firing, exp_samples: []}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: logs of other shards and clusters have other lengths, and their leaders are no substitute
+    interval: 30s
+    input_series:
+      - {series: 'crema_cluster_applied{namespace="x", instance="a", shard="0"}', values: '9000x40'}
+      - {series: 'crema_cluster_applied{namespace="x", instance="a", shard="1"}', values: '10x40'}
+      - {series: 'crema_cluster_applied{namespace="y", instance="b", shard="1"}', values: '500x40'}
+      - {series: 'crema_cluster_leads{namespace="x", instance="a", shard="0"}', values: '1x40'}
+      - {series: 'crema_cluster_leads{namespace="x", instance="a", shard="1"}', values: '1x20 0x20'}
+      - {series: 'crema_cluster_leads{namespace="y", instance="b", shard="1"}', values: '1x40'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: *firing, exp_samples: []}
+      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{alertname="CremaClusterHasNoLeader", severity="critical"}', value: 1}]}
+
+  - name: a new leader has a dead letter in its first sample
+    interval: 30s
+    input_series:
+      - {series: 'up{instance="a"}', values: '1x90'}
+      - {series: 'crema_dead_letters_total{instance="a", context="drink"}', values: '_x40 1x50'}
+    promql_expr_test:
+      - {eval_time: 21m, expr: *firing, exp_samples: [{labels: '{alertname="CremaDeadLetters", severity="warning", instance="a"}', value: 1}]}
+      - {eval_time: 40m, expr: *firing, exp_samples: []}

@@ -1,22 +1,24 @@
 """Dashboards and alerts (deploy/observe) on a real Prometheus, which asks live nodes of every kind."""
 
+import contextlib
 import importlib.util
+import itertools
 import json
 import re
-import subprocess
 
 import pytest
-import requests
 import yaml
 
-from cluster import Cluster
-from crema import REPOSITORY, Node, free_port, order_body, wait_until
+from cluster import Cluster, answered
+from crema import REPOSITORY, Node, free_port, id_of, order_body, run, wait_until
+from prometheus import OBSERVE, Prometheus
 from tools import HERE, TOOLS, run_tool
 
-OBSERVE = REPOSITORY / "deploy" / "observe"
 ALERTS = [rule for group in yaml.safe_load((OBSERVE / "alerts.yml").read_text())["groups"] for rule in group["rules"]]
 DASHBOARDS = {path.stem: json.loads(path.read_text()) for path in sorted((OBSERVE / "dashboards").glob("*.json"))}
 CHOSEN = {"$job": ".+", "$instance": ".+", "$__rate_interval": "20s", "$__range": "1h"}
+FAULTS = {"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}
+OF_RATES = {"CremaDiskSlow", "CremaRequestsFail"}  # over minutes, and they depend on how busy this machine is
 
 
 def load(path):
@@ -26,55 +28,20 @@ def load(path):
     return module
 
 
-def expressions(dashboard):
-    """As Grafana would ask them."""
-    for panel in dashboard["panels"]:
-        for target in panel["targets"]:
-            yield re.sub("|".join(map(re.escape, CHOSEN)), lambda m: CHOSEN[m[0]], target["expr"])
+def queries(panel):
+    """Each expression as Grafana would ask it, with its legend."""
+    return {re.sub("|".join(map(re.escape, CHOSEN)), lambda m: CHOSEN[m[0]], target["expr"]): target["legendFormat"] for target in panel["targets"]}
 
 
-class Observed:
-    """Every system in one process, a cluster, and the Prometheus that asks them all."""
+class Observed(Prometheus):
+    """Of every system in one process, a cluster with one shard, and one with more nodes than replicas."""
 
     def __init__(self, directory):
-        self.directory = directory
-        self.everything = Node(directory, {"faults.enabled": "true", "http.managementToken": "a-token-for-tools", "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
-        self.cluster = Cluster(directory / "cluster")
-        self.port, self.process = free_port(), None
-        self.url = f"http://127.0.0.1:{self.port}"
-
-    def start(self):
-        self.everything.start()
-        self.cluster.start()
-        config = yaml.safe_load((OBSERVE / "prometheus.yml").read_text())
-        config["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}
-        config["rule_files"] = [str(OBSERVE / "alerts.yml")]
-        job = config["scrape_configs"][0]
-        del job["dns_sd_configs"], job["relabel_configs"]
-        nodes = [self.everything, *self.cluster.nodes.values()]
-        job["static_configs"] = [{"targets": [f"{node.host}:{node.port}" for node in nodes]}]
-        (self.directory / "prometheus.yml").write_text(yaml.safe_dump(config))
-        with open(self.directory / "prometheus.out", "wb") as out:
-            self.process = subprocess.Popen([TOOLS / "prometheus", f"--config.file={self.directory}/prometheus.yml",
-                                             f"--storage.tsdb.path={self.directory}/tsdb", f"--web.listen-address=127.0.0.1:{self.port}"],
-                                            stdout=out, stderr=out)
-        wait_until(self.is_ready, 30, "Prometheus")
-        wait_until(lambda: len(self.ask("up == 1")) == len(nodes), 30, "Prometheus sees every node")
-
-    def is_ready(self):
-        try:
-            return requests.get(self.url + "/-/ready", timeout=10).ok
-        except requests.ConnectionError:
-            return False
-
-    def get(self, path, **parameters):
-        answer = requests.get(f"{self.url}/api/v1/{path}", params=parameters, timeout=10)
-        assert answer.ok, f"{parameters}: {answer.text}"
-        return answer.json()["data"]
-
-    def ask(self, expression):
-        """The numbers that it gives."""
-        return [value for one in self.get("query", query=expression)["result"] if (value := one["value"][1]) != "NaN"]
+        self.everything = Node(directory, {**FAULTS, "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/nobody"}, system="--all")
+        self.plain = Cluster(directory / "plain", names=["p1", "p2"])
+        self.sharded = Cluster(directory / "sharded", names=["n1", "n2", "n3", "n4"], settings={
+            **FAULTS, "cluster.shards": 4, "cluster.replicas": 3, "payment.bulkhead.consecutiveErrors": 2, "payment.bulkhead.openMs": 3600000})
+        super().__init__(directory, {"crema": {"all": self.everything}, "crema-plain": self.plain.nodes, "crema-sharded": self.sharded.nodes})
 
     def use(self):
         """A request that is carried out, and one that is refused as its context is stopped."""
@@ -87,27 +54,38 @@ class Observed:
         assert self.everything.post("/cafeteria/actuator/faults", json={"target": "drink", "kind": "throw"}, **manage).ok
         assert self.everything.post("/hotel/actuator/contexts/room/stop", **manage).ok
 
-    def end(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait()
-        self.everything.kill9()
-        self.cluster.end()
+    def await_alerts(self, job, expected, meanwhile=lambda: None):
+        """Until exactly these fire, and no other is pending: "name instance shard". Returns their summaries."""
+        found = []
+
+        def are_expected():
+            meanwhile()
+            found[:] = [alert for alert in self.alerts() if alert["labels"]["job"] == job and alert["labels"]["alertname"] not in OF_RATES]
+            names = [" ".join(filter(None, map(alert["labels"].get, ("alertname", "instance", "shard")))) for alert in found]
+            return sorted(names) == sorted(expected) and all(alert["state"] == "firing" for alert in found)
+
+        try:
+            wait_until(are_expected, 60, f"the alerts {expected}", pause_s=0.25)
+        finally:
+            print("Alerts:", *(alert["labels"] for alert in found), sep="\n")
+        return {alert["annotations"]["summary"] for alert in found}
 
 
 @pytest.fixture(scope="module")
 def observed(tmp_path_factory):
-    all_of_it = Observed(tmp_path_factory.mktemp("observed"))
-    try:
-        all_of_it.start()
-        all_of_it.break_something()
-        yield all_of_it
-    finally:
-        all_of_it.end()
+    made = Observed(tmp_path_factory.mktemp("observed"))
+    with contextlib.ExitStack() as ends:
+        ends.callback(made.everything.start().kill9)
+        for cluster in (made.plain, made.sharded):
+            ends.callback(cluster.end)
+            cluster.start()
+        ends.enter_context(made).break_something()
+        yield made
 
 
-def test_every_panel_shows_what_a_live_node_measures(observed):
-    empty = [expression for dashboard in DASHBOARDS.values() for expression in expressions(dashboard)]
+def test_every_panel_shows_what_a_live_node_measures_and_no_legend_twice(observed):
+    panels = [panel for dashboard in DASHBOARDS.values() for panel in dashboard["panels"]]
+    empty = [expression for panel in panels for expression in queries(panel)]
     assert empty
 
     def is_shown():
@@ -119,6 +97,10 @@ def test_every_panel_shows_what_a_live_node_measures(observed):
         wait_until(is_shown, 60, "something in each panel", pause_s=0.5)
     finally:
         print("Empty:", *empty, sep="\n")
+    for panel in panels:
+        legends = [re.sub(r"{{(\w+)}}", lambda m: labels.get(m[1], ""), legend)
+                   for expression, legend in queries(panel).items() for labels in observed.ask(expression)]
+        assert len(set(legends)) == len(legends), panel["title"]
 
 
 def test_every_alert_asks_for_what_a_live_node_measures(observed):
@@ -128,11 +110,53 @@ def test_every_alert_asks_for_what_a_live_node_measures(observed):
 
 def test_an_alert_comes_where_a_message_failed(observed):
     def firing():
-        return [alert["labels"] for alert in observed.get("alerts")["alerts"] if alert["state"] == "firing"]
+        return observed.ask('ALERTS{alertname="CremaDeadLetters", alertstate="firing"}')
 
     alert = wait_until(lambda: observed.use() or firing(), 60, "an alert", pause_s=0.5)[0]
-    assert (alert["alertname"], alert["system"], alert["context"]) == ("CremaDeadLetters", "cafeteria", "drink")
+    assert (alert["instance"], alert["system"], alert["context"]) == ("all", "cafeteria", "drink")
     assert all(rule["health"] == "ok" for group in observed.get("rules")["groups"] for rule in group["rules"])
+
+
+def test_alerts_follow_what_happens_to_clusters(observed):
+    """The last test that uses the clusters. Shard 0 is on n1, n2 and n3, and led by n1; each next one begins one node further."""
+    job, nodes = "crema-sharded", observed.sharded.nodes
+    n1, phones, customers = nodes["n1"], {}, itertools.count()
+
+    def order(phone):
+        return n1.post("/orders", json=order_body(phone))
+
+    def strike(shard, *fault):
+        wait_until(lambda: run("fault", "add", *fault, "--shard", shard, "--url", n1.base, "--token", "a-token-for-tools").returncode == 0, 20, fault)
+
+    # Healthy, with logs of different lengths.
+    while len(phones) < 4:
+        phone = f"010{next(customers):08}"
+        phones[id_of(answered(lambda: order(phone)).headers["Location"]) % 4] = phone
+    earlier = f'crema_cluster_applied{{job="{job}"}} offset 4s'
+    wait_until(lambda: order(phones[0]).ok and observed.ask(f"max({earlier}) > min({earlier})"), 30, "a longer log", pause_s=0.25)
+    wait_until(lambda: observed.ask('crema_cluster_leads{instance="n4", shard="3"} == 1'), 30, "n4 leads", pause_s=0.25)
+    observed.await_alerts(job, [])
+    observed.await_alerts("crema-plain", [])
+    observed.plain.nodes["p2"].kill9()
+
+    strike(3, "order->payment", "--kind", "drop")
+    said = observed.await_alerts(job, ["CremaCircuitOpen n4 3"], lambda: order(phones[3]))
+    assert said == {"payment on n4 (shard 3) is not asked any more, as it failed too often"}
+
+    # n4 runs on, and hears nothing. The next leader's circuit is closed.
+    for name in ("n2", "n3", "n1"):
+        strike(0, f"n4->{name}", "--kind", "cut", "--for", "10m")
+        strike(0, f"{name}->n4", "--kind", "cut", "--for", "10m")
+    lost = [f"CremaClusterNodeLost {name}" for name in ("n1", "n2", "n4")]
+    behind = [f"CremaClusterNodeBehind n4 {shard}" for shard in range(4)]
+    observed.await_alerts(job, [*lost, "CremaClusterNodeLost n3", *behind], lambda: [order(phone) for phone in phones.values()])
+    left = re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
+    assert [name for name in left if not re.match("crema_(cluster|http|feed)_", name)] == ["crema_damaged_values"]
+
+    nodes["n3"].kill9()
+    said = observed.await_alerts(job, [*lost, "CremaNodeDown n3", behind[0], behind[3], "CremaClusterHasNoLeader 1", "CremaClusterHasNoLeader 2"])
+    assert "No node of crema-sharded reports that it leads shard 2" in said
+    observed.await_alerts("crema-plain", ["CremaNodeDown p2", "CremaClusterNodeLost p1", "CremaClusterHasNoLeader"])
 
 
 def test_alerts_fire_where_they_must_and_only_there():

@@ -81,21 +81,22 @@ TEST_CASE("history: each of several systems has its own figures") {
   CHECK(k.last(figure::active) == 7);
 }
 
-TEST_CASE("history: what waits is in mailboxes and before the journal, and a node that lost the lead has none of it") {
+TEST_CASE("history: what waits is in mailboxes and before the journal, and the shards of a node are added up") {
   kept k;
   k.m.make_gauge("crema_mailbox_depth", "", {{"context", "a"}}).set(3);
   k.m.make_gauge("crema_mailbox_depth", "", {{"context", "b"}}).set(4);
   k.m.make_gauge("crema_journal_queue", "").set(5);
-  k.m.make_gauge("crema_awake_aggregates", "").set(9);
-  const auto leads = k.m.make_gauge("crema_cluster_leads", "");
-  leads.set(1);
+  k.take();
+  for (const int shard : {1, 2}) {
+    const labels of{{"shard", std::to_string(shard)}};
+    k.m.make_gauge("crema_awake_aggregates", "", of).set(9);
+    k.m.make_histogram("crema_journal_commit_seconds", "", latency_bounds(), of).observe(shard);
+  }
+  k.m.make_gauge("crema_cluster_leads", "", {{"shard", "0"}}).set(0);
   k.take();
   CHECK(k.last(figure::queue) == 12);
-  CHECK(k.last(figure::active) == 9);
-  leads.set(0);
-  k.take();
-  CHECK(k.last(figure::queue) == 0);
-  CHECK(k.last(figure::active) == 0);
+  CHECK(k.last(figure::active) == 18);
+  CHECK(k.last(figure::commit_ms) == 1500);
 }
 
 TEST_CASE("history: it is an hour long, and of steps that were missed nothing is known") {

@@ -77,5 +77,19 @@ TEST_CASE("metrics: handles are counted on from many threads while another reads
   CHECK_THAT(m.text(), Contains("crema_many_seconds_count 4000"));
 }
 
+TEST_CASE("metrics: a scoped gauge ends with its last handle, and begins again at 0") {
+  metrics m;
+  const auto of_shard = [&m](const char* shard) { return m.make_scoped_gauge("crema_state", "State.", {{"shard", shard}}); };
+  auto first = of_shard("0"), second = of_shard("0");
+  m.add_refresh([other = of_shard("1")] { other->set(7); });
+  first->set(2);
+  first.reset();
+  CHECK_THAT(m.text(), Contains("crema_state{shard=\"0\"} 2"));
+  second.reset();
+  CHECK_THAT(m.text(), !Contains("shard=\"0\"") && Contains("crema_state{shard=\"1\"} 7"));
+  first = of_shard("0");
+  CHECK_THAT(m.text(), Contains("crema_state{shard=\"0\"} 0"));
+}
+
 }  // namespace
 }  // namespace crema::telemetry::metrics_test
