@@ -11,6 +11,7 @@ nodes=
 only=
 provider=
 arguments=()
+again=$(printf ' %q' "$@")
 while (($#)); do
   case "$1" in
     --cluster) nodes=${2:-} && shift ;;
@@ -109,8 +110,8 @@ $nodes nodes serve one system, at http://127.0.0.1:8080 to $((8079 + nodes)). As
   curl -s http://127.0.0.1:8080$order
   curl -s http://127.0.0.1:$((8079 + nodes))$list
   $crema cluster status
-  kill -9 \$(cat $data/n1/lock)            # any node; the others go on
-  ./run.sh --cluster $nodes --only n1${provider:+ --payments $provider}        # and it is back
+  kill -9 \$(cat $(printf %q "$data/n1/lock"))            # any node; the others go on
+  ./run.sh$again --only n1        # and it is back
 
 Their output is in $data/n1.out, … Ctrl-C stops them all.
 END

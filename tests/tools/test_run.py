@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import socket
 import subprocess
 
@@ -13,13 +14,17 @@ from crema import BINARY, REPOSITORY
 STANDS_IN = {"tools/require-free.sh": "", "tools/install-deps.sh": "", "tools/build.sh": "", "build/release/crema": f'shift; exec "{BINARY}" config explain --json "$@"'}
 
 
-@pytest.fixture
-def directory_of(tmp_path):
-    for name, does in STANDS_IN.items():
-        file = tmp_path / name
+def write_scripts(directory, scripts):
+    for name, does in scripts.items():
+        file = directory / name
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(f"#!/bin/sh\n{does}\n")
         file.chmod(0o755)
+
+
+@pytest.fixture
+def directory_of(tmp_path):
+    write_scripts(tmp_path, STANDS_IN)
     (tmp_path / "run.sh").write_bytes((REPOSITORY / "run.sh").read_bytes())
     (tmp_path / "config").symlink_to(REPOSITORY / "config")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("CREMA_")}
@@ -37,6 +42,24 @@ def test_all_systems_have_a_directory_beside_the_cafeterias(directory_of):
     assert directory_of() == "./data"
     assert directory_of("--all") == "./data/all"
     assert directory_of("--all", "--data", "elsewhere") == "elsewhere"
+
+
+def test_the_hint_starts_a_node_of_a_cluster_as_it_was_started(tmp_path):
+    # A node notes its arguments, and runs until the hint is printed.
+    crema = """[ "$1" = certs ] && exec mkdir -p "$2"
+echo "$(printf '<%s>' "$@")" >>started
+timeout 20 sh -c 'until grep -q "it is back" said; do sleep 0.05; done'"""
+    write_scripts(tmp_path, {**STANDS_IN, "build/release/crema": crema, "bin/curl": ""})
+    for script in ("run.sh", "tools/run-cluster.sh"):
+        shutil.copy(REPOSITORY / script, tmp_path / script)
+
+    def type_in(command):
+        subprocess.run(["bash", "-c", command], cwd=tmp_path, env={"PATH": f"{tmp_path}/bin:/usr/bin:/bin"}, check=True, timeout=30)
+
+    type_in("./run.sh hotel --cluster 3 --data 'my data' --set cluster.shards=5 --set 'cluster.name=a $b' >said")
+    type_in(next(line for line in (tmp_path / "said").read_text().splitlines() if "--only" in line))
+    first, again = [line for line in (tmp_path / "started").read_text().splitlines() if "<--node><n1>" in line]
+    assert again == first and "<cluster.name=a $b>" in again
 
 
 @pytest.mark.parametrize("port, arguments", [(8080, []), (8080, ["--cluster", "3"]), (8082, ["--cluster", "3"]), (7001, ["--cluster", "3"])])
