@@ -227,6 +227,7 @@ json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, 
            {"failed", s.failed}};
     if (s.parent != std::array<std::uint8_t, 8>{}) j["parentSpanId"] = span_id_text(s.parent);
     if (!node.empty()) j["node"] = node;
+    if (s.shard) j["shard"] = *s.shard;
     if (!s.note.empty()) j["note"] = s.note;
     if (!s.where.empty()) j["aggregate"] = aggregate_name(s.where, s.id);
     all.push_back(std::move(j));

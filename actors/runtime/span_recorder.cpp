@@ -21,6 +21,7 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   s.what = ended.what;
   s.where = system_.contexts[ended.context].name;
   s.id = ended.id;
+  if (place_.shards > 1) s.shard = static_cast<std::uint16_t>(place_.shard);
   s.start_us = ended.began_us;
   s.duration_us = took_us;
   s.failed = ended.failed;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <crema/declaration.hpp>
+#include <crema/placement.hpp>
 #include "actors/runtime/clock.hpp"
 #include "base/telemetry/trace.hpp"
 #include "storage/journal/record.hpp"
@@ -34,8 +35,9 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
 /// Hands the actors' spans to the node's ring of recent ones. Thread-safe.
 class span_recorder {
  public:
-  span_recorder(const system_declaration& system, const clock& time, telemetry::trace_ring& traces, random_source& random)
-      : system_(system), time_(time), traces_(traces), random_(random) {}
+  span_recorder(const system_declaration& system, const clock& time, telemetry::trace_ring& traces, random_source& random,
+                shard_place place)
+      : system_(system), time_(time), traces_(traces), random_(random), place_(place) {}
 
   /// Where the ring wants it.
   void record(const ended_span& ended);
@@ -49,6 +51,7 @@ class span_recorder {
   const clock& time_;
   telemetry::trace_ring& traces_;
   random_source& random_;
+  const shard_place place_;
 };
 
 }  // namespace crema::actors

@@ -63,7 +63,7 @@ struct services {
   const bool keeps_creation_times;
   record_ages ages;
   record_clock records;
-  span_recorder spans{system, time, traces, random};
+  span_recorder spans{system, time, traces, random, settings.place};
   const locator locations;
 
   std::vector<context_status> contexts;

@@ -121,7 +121,7 @@ struct arguments {
 
   std::string context;
   event_options events;
-  std::string aggregate;
+  std::string traced;
   bool mermaid = false;
   bool rebuild_views = false, dry_run = false, repair = false, yes = false, incremental = false;
   std::string directory, restore_to;
@@ -506,14 +506,15 @@ class command_line {
   }
 
   void add_trace() {
-    auto& c = add_remote(app_, "trace", "Print what led to what for one aggregate of a running node, however old it is",
-                         [this] { return show_trace(node(), terminal_of_stdout(), args_.aggregate, args_.mermaid); });
-    c.add_option("AGGREGATE", args_.aggregate, "Its context and number; with its system before them where several are served")
+    auto& c = add_remote(app_, "trace", "Print what led to what for an aggregate of any age, or for a recent request",
+                         [this] { return show_trace(node(), terminal_of_stdout(), args_.traced, args_.mermaid); });
+    c.add_option("WHAT", args_.traced, "An aggregate, or the traceId of an answer; with its system before it where several are served")
         ->required()
-        ->type_name("CONTEXT/NUMBER");
-    c.add_flag("--mermaid", args_.mermaid, "A sequence diagram, as Mermaid text");
+        ->type_name("CONTEXT/NUMBER|TRACE_ID");
+    c.add_flag("--mermaid", args_.mermaid, "A sequence diagram of an aggregate, as Mermaid text");
     c.footer(
         "Examples:\n  crema trace order/11\n  crema trace {system}/order/11    of a node that serves every system\n"
+        "  crema trace 4bf92f3577b34da6a3ce929d0e0e4736    also of a request that was refused\n"
         "  crema trace order/11 --mermaid > order-11.mmd\n  crema trace order/11 --json | jq .steps[0]");
   }
 

@@ -106,8 +106,8 @@ int show_cluster(const remote& node);
 /// Anew each second, until somebody ends it.
 int watch_cluster(const remote& node, std::ostream& err);
 
-/// `aggregate`: "order/11", or "hotel/pay/3" where several systems are served.
-int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid);
+/// `what`: "order/11" or a trace id, with "hotel/" before it where several systems are served.
+int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid);
 /// Each conversation as an indented tree with a bar of time: ░ (.) waiting, █ (#) handled, to its commit where that is known.
 std::string drawn_tree(const nlohmann::json& tree, const terminal& t);
 /// Each conversation as a Mermaid sequence diagram, one below the other in one diagram.

@@ -1,9 +1,10 @@
-// `crema trace`: an aggregate's causal tree, as an indented tree with bars of time, or as a sequence diagram.
+// `crema trace`: an aggregate's causal tree, with bars of time or as a sequence diagram; or the spans of one request.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <set>
 #include <vector>
 
 #include <crema/text.hpp>
@@ -240,6 +241,44 @@ class diagram {
   std::string body_;
 };
 
+// A table in which each span is indented below its parent.
+void print_spans(std::ostream& out, const json& document) {
+  std::vector<json> spans = array_at(document, "spans");
+  const auto start_us = [](const json& span) { return number_in(span, "startUs").value_or(0); };
+  std::ranges::stable_sort(spans, {}, start_us);
+  std::set<std::string> ids;
+  for (const auto& span : spans) ids.insert(text_in(span, "spanId"));
+
+  json rows = json::array();
+  std::set<const json*> listed;
+  const std::function<void(const json&, std::size_t)> list = [&](const json& span, std::size_t depth) {
+    if (!listed.insert(&span).second) return;
+    json row{{"span", std::string(2 * depth, ' ') + text_in(span, "kind") + " " + text_in(span, "name")},
+             {"start", "+" + duration_text((start_us(span) - start_us(spans.front())) / 1000)},
+             {"duration", duration_text(number_in(span, "durationUs").value_or(0) / 1000)}};
+    for (const auto* key : {"aggregate", "node", "shard"})
+      if (span.contains(key)) row[key] = span[key];
+    std::string note = member_at(span, "failed") == true ? "failed" : "";
+    if (span.contains("note")) add_to_list(note, text_in(span, "note"));
+    row["note"] = note;
+    rows.push_back(std::move(row));
+    for (const auto& child : spans)
+      if (member_at(child, "parentSpanId") == member_at(span, "spanId")) list(child, depth + 1);
+  };
+  // A parent may be the caller's span, or one that was not kept.
+  for (const auto& span : spans)
+    if (!ids.contains(text_in(span, "parentSpanId"))) list(span, 0);
+  print_table(out, rows, {"span", "aggregate", "node", "shard", "start", "duration", "note"}, "No spans.");
+}
+
+// Of "TRACE_ID" or "hotel/TRACE_ID"; nothing for any other text.
+std::optional<std::string> path_of_spans(const std::string& text) {
+  const auto slash = text.find('/');
+  const auto id = slash == std::string::npos ? text : text.substr(slash + 1);
+  if (id.size() != 32 || id.find_first_not_of("0123456789abcdef") != std::string::npos) return std::nullopt;
+  return (slash == std::string::npos ? "" : "/" + encoded(text.substr(0, slash))) + "/actuator/traces/" + id;
+}
+
 // "hotel/pay/3": prefix "/hotel", context "pay", number "3".
 struct aggregate_name {
   std::string prefix, context, number;
@@ -254,7 +293,7 @@ aggregate_name parse_name(const std::string& text) {
   }
   if (n.context.empty() || n.number.empty() || n.number.find_first_not_of("0123456789") != std::string::npos)
     throw usage_error("'" + one_line(text) +
-                      with_program_name("' is not an aggregate; give its context and number, say: crema trace order/11"));
+                      with_program_name("' is neither an aggregate nor a trace id of 32 hex digits. For example: crema trace order/11"));
   return n;
 }
 
@@ -289,8 +328,12 @@ std::string mermaid_diagram(const json& tree) {
   return d.text();
 }
 
-int show_trace(const remote& node, const terminal& t, const std::string& aggregate, bool mermaid) {
-  const auto name = parse_name(aggregate);
+int show_trace(const remote& node, const terminal& t, const std::string& what, bool mermaid) {
+  if (const auto path = path_of_spans(what)) {
+    if (mermaid) throw usage_error("--mermaid needs an aggregate, such as order/11; leave it out for a trace id");
+    return node.print(node.fetch(*path), [&](const json& spans) { print_spans(node.out, spans); });
+  }
+  const auto name = parse_name(what);
   const auto collection = collection_of(node.fetch(name.prefix + "/actuator/info"), name.context);
   return node.print(node.fetch(name.prefix + "/" + encoded(collection) + "/" + name.number + "/trace"),
                     [&](const json& tree) { node.out << (mermaid ? mermaid_diagram(tree) : drawn_tree(tree, t)); });

@@ -138,6 +138,7 @@ json attributes_of(const telemetry::span& s) {
     all.push_back(text("crema.context", s.where));
     if (s.id != 0) all.push_back(text("crema.aggregate", std::string(s.where) + "/" + std::to_string(s.id)));
   }
+  if (s.shard) all.push_back(number("crema.shard", *s.shard));
   if (s.http) add_http(all, *s.http);
   if (!s.note.empty() && s.kind != "request") all.push_back(text("crema.note", s.note));
   return all;

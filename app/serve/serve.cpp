@@ -81,10 +81,12 @@ http::server_settings door_settings_of(const config::values& v, const config::no
   return settings;
 }
 
-std::unique_ptr<outbound::otlp_exporter> exporter_of(outbound::otlp_settings settings, const commands::shared_parts& shared,
-                                                     served_systems& systems) {
+std::unique_ptr<outbound::otlp_exporter> exporter_of(outbound::otlp_settings settings, const std::string& node,
+                                                     const commands::shared_parts& shared, served_systems& systems) {
   if (settings.url.empty()) return nullptr;
   settings.seed = process::random_number();
+  auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
+  if (!node.empty()) attributes.insert(attributes.begin(), {"service.instance.id=" + node, "crema.node=" + node});
   std::vector<outbound::span_source> sources;
   for (auto& s : systems.all) sources.push_back({s.system.name, &s.traces});
   return std::make_unique<outbound::otlp_exporter>(shared.client, settings, sources, shared.metrics);
@@ -263,7 +265,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   http::server server(door_settings_of(options.settings, settings, keys.get()), mounts, metrics,
                       issuer ? issuer->link() : http::issuer_link());
   const auto refreshes = keys ? keys->keep_fresh(tokens.keys_every, [&server] { server.reload_keys(); }) : std::jthread();
-  const auto exporter = exporter_of(settings.otlp, shared, systems);  // after the server, whose routes its spans name
+  const auto exporter = exporter_of(settings.otlp, settings.cluster.node, shared, systems);  // after the server: spans name its routes
   const auto for_kafka =
       settings.kafka.listen.empty() ? nullptr : std::make_unique<kafka::listener>(settings.kafka, topics, server, metrics);
   systems.start();

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,7 @@ struct span {
   std::int64_t start_us = 0;             ///< recorded: steady; read: wall clock
   std::int64_t duration_us = 0;
   bool failed = false;
+  std::optional<std::uint16_t> shard;         ///< where there are several; a request belongs to none
   std::string note;                           ///< "status=201", "fault=7"; mostly empty
   std::shared_ptr<const http_exchange> http;  ///< of a request, and of what was posted
 };

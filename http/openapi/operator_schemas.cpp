@@ -29,7 +29,7 @@ void add_trace_schemas(json& all) {
       object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", yes_or_no}, {"steps", several("causalStep")}});
   const auto kind = one_of({"request", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "mark"});
   all["span"] = object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", yes_or_no}},
-                       {{{"parentSpanId", "aggregate", "note", "node"}, text}});
+                       {{{"parentSpanId", "aggregate", "note", "node"}, text}, {"shard", number}});
   all["spans"] = object({{"spans", several("span")}});
 }
 

@@ -2,11 +2,13 @@
 
 import http.server
 import json
+import re
 import threading
 
 import pytest
 
-from crema import nothing_under_way, order_body, place, set_status, wait_until
+from cluster import Cluster, answered, shards_led
+from crema import id_of, nothing_under_way, order_body, place, run, set_status, wait_until
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 CALLER = "00f067aa0ba902b7"
@@ -154,6 +156,35 @@ def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_c
     ids = [s["spanId"] for s in collector.spans()]
     assert len(ids) == len(set(ids))
     assert "crema_spans_exported_total" in node.get("/actuator/prometheus").text
+
+
+def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collector):
+    collector = make_collector([200])
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20})
+    try:
+        nodes = list(cluster.start().nodes.values())
+        wait_until(lambda: [shards_led(node) for node in nodes] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
+        shard = id_of(answered(lambda: nodes[0].post("/orders", json=order_body())).headers["Location"]) % 3
+        leader, asked, third = (nodes[(shard + i) % 3] for i in range(3))
+        assert answered(lambda: asked.post("/actuator/contexts/payment/stop", headers=asked.as_manager)).ok
+        refused = wait_until(lambda: (answer := asked.post("/orders", json=order_body()).json()).get("status") == 503 and answer, what="a refusal")
+        settled_spans(third, refused["traceId"], {"request", "handle", "ask"})
+        shown = run("trace", refused["traceId"], "--url", third.base).stdout
+        print(shown)
+        assert re.search(rf"\nrequest POST /orders +{cluster.name_of(asked)} +\+.* failed, status=503\n", shown)
+        assert re.search(rf"\n    ask approve_payment +payment\S* +{cluster.name_of(leader)} +{shard} .* failed, stopped\n", shown)
+
+        def exported():
+            return [{a["key"]: next(iter(a["value"].values())) for a in r["resource"]["attributes"] + s["attributes"]}
+                    for *_, body in list(collector.posts) for r in body["resourceSpans"] for s in r["scopeSpans"][0]["spans"]
+                    if (s["traceId"], s["name"]) == (refused["traceId"], "ask approve_payment")]
+
+        ask, = wait_until(exported, what="the span at the collector")
+        assert ask["crema.node"] == ask["service.instance.id"] == cluster.name_of(leader) and ask["crema.shard"] == str(shard)
+        unknown = run("trace", TRACE, "--url", third.base)
+        assert unknown.returncode == 1 and "trace.samplePercent" in unknown.stderr
+    finally:
+        cluster.end()
 
 
 def test_what_is_left_reaches_the_collector_at_the_end(make_node, make_collector):

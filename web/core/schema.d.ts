@@ -731,6 +731,8 @@ export type components = {
             node?: string;
             note?: string;
             parentSpanId?: string;
+            /** Format: int64 */
+            shard?: number;
             spanId: string;
             /** Format: int64 */
             startUs: number;

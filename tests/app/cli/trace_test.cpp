@@ -99,5 +99,22 @@ TEST_CASE("cli: an aggregate is named by its context and number, with its system
   CHECK_THAT(several.request(), Catch::Matchers::StartsWith("GET /hotel/actuator/info "));
 }
 
+TEST_CASE("cli: a trace id gives its spans, each below its parent, also where a clock is behind or a parent was not kept") {
+  const std::string id = "4bf92f3577b34da6a3ce929d0e0e4736", spans = R"({"spans":[
+    {"spanId":"c","parentSpanId":"lost","kind":"view","name":"Paid","node":"n3","shard":0,"startUs":9000,"durationUs":0},
+    {"spanId":"b","parentSpanId":"a","kind":"handle","name":"pay","node":"n2","shard":1,"startUs":1000,"durationUs":500,"failed":true},
+    {"spanId":"a","kind":"request","name":"POST /p","node":"n1","startUs":2000,"durationUs":3000,"failed":true,"note":"status=503"}]})";
+  canned_node one("200 OK", spans), several("200 OK", spans);
+  CHECK(trace(id, one.url()).out ==
+        "span             node  shard  start  duration  note\n"
+        "request POST /p  n1           +1 ms  3 ms      failed, status=503\n"
+        "  handle pay     n2    1      +0 ms  0.5 ms    failed\n"
+        "view Paid        n3    0      +8 ms  0 ms\n");
+  CHECK_THAT(one.request(), Catch::Matchers::StartsWith("GET /actuator/traces/" + id + " "));
+  CHECK(trace("hotel/" + id, several.url()).code == 0);
+  CHECK_THAT(several.request(), Catch::Matchers::StartsWith("GET /hotel/actuator/traces/" + id + " "));
+  CHECK(trace(id.substr(1), "http://127.0.0.1:1").code == 2);
+}
+
 }  // namespace
 }  // namespace crema::cli::trace_test
