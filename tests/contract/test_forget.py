@@ -1,8 +1,11 @@
 """Somebody is forgotten: his orders stay in the books, and nothing tells whose they were."""
 
+import shutil
+
 import pytest
 
-from crema import Node, nothing_under_way, order_body, run, wait_until
+from cluster import Cluster, answered, back_up
+from crema import Node, books_balance, nothing_under_way, order_body, run, wait_until
 
 HIS, OTHERS = "01098765432", "01011112222"
 
@@ -65,6 +68,42 @@ def test_a_customer_is_forgotten_by_number(make_node, restored):
         assert lee["name"] == "Lee"
     finally:
         there.kill9()
+
+
+def test_a_cluster_forgets_by_the_documented_steps(tmp_path):
+    """docs/operations.md. No node has all shards."""
+    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "cluster.replicas": 2, "data.logSegmentBytes": 4 << 20})
+    nodes = list(cluster.nodes.values())
+    first = nodes[0]
+
+    def files_with(phone):
+        return [file for node in nodes for file in node.data.glob("shard-*/**/*") if file.is_file() and phone[1:].encode() in file.read_bytes()]
+
+    try:
+        cluster.start()
+        for key, phone in enumerate([HIS, HIS, OTHERS, *(f"010{n:08}" for n in range(6))]):
+            assert answered(lambda: first.post("/orders", json=order_body(phone), headers={"Idempotency-Key": f"key-{key}"})).ok
+        nothing_under_way(first)
+        back_up(first, tmp_path / "backup")
+        cluster.end()
+        assert files_with(HIS)
+        for node in nodes:
+            shutil.rmtree(node.data)
+        said = run("restore", tmp_path / "backup", "--data", first.data, "--forget", f"phoneNumber={HIS}")
+        assert said.returncode == 0, said.stderr
+        join = first.settings.pop("cluster.join")
+        cluster.start()
+        first.settings["cluster.join"] = join
+        first.restart()
+        for node in nodes:
+            for path in ("/orders", "/payments", "/drinks", "/sales", "/mypages", "/events"):
+                shown = answered(lambda: node.get(path)).text
+                assert HIS not in shown and OTHERS in shown and "forgotten-" in shown, path
+        assert answered(lambda: first.get("/orders")).json()["page"]["totalElements"] == 9
+        books_balance(first)
+    finally:
+        cluster.end()
+    assert files_with(OTHERS) and not files_with(HIS)
 
 
 def test_nothing_is_written_where_nobody_is_found(make_node, tmp_path):
