@@ -17,6 +17,7 @@
 #include "actors/calls/call_dispatcher.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/messaging/arrivals.hpp"
+#include "actors/messaging/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/taking_turns.hpp"
@@ -179,9 +180,8 @@ void node::start() {
   if (given_.transport && settings_.faults_enabled)
     shared_->transport = with_faults(given_.transport, {*given_.time, faults_, shared_->spans, shared_->directory, answers_});
   shared_->send_to_shard = given_.send_to_shard;
-  reference_data::reader read_references;
-  if (given_.read_references) read_references = [this](auto done) { given_.read_references(answers_.guard(std::move(done))); };
-  shared_->references = std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, read_references);
+  shared_->references =
+      std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
   journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) { s.dispatcher.count_consumed(*b); });
   if (!given_.by_hand) journal_->start();
@@ -210,7 +210,8 @@ void node::stop() {
   shared_->directory.clear();
   if (given_.by_hand) given_.by_hand(*actors_);
   await_all_actors(*actors_);
-  shared_->directory.clear();  // of actors that entered it in their last moment: no handle outlives the actor system
+  shared_->directory.clear();            // of actors that entered it in their last moment: no handle outlives the actor system
+  shared_->references->take_requests();  // they have handles, too
   actors_.reset();
   journal_->drop_queue();
   if (given_.advise_store) given_.advise_store({});
@@ -234,6 +235,8 @@ bool node::live() const noexcept { return started_ && !journal_->failed() && !fa
 
 void node::ask(command_request r, answer_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
+  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)
+    on_answer = after_copying(std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
     if (!keys_->enter(key, on_answer)) return;
@@ -262,6 +265,28 @@ void node::ask(command_request r, answer_handler on_answer) {
   d->trace = r.trace;
   d->correlation = d->to;
   submit(std::move(d), r.time_limit, std::move(on_answer));
+}
+
+// A replayed answer waits, too: the first attempt may have ended between its commit and the copying. A quarter of the time limit is left
+// for the way back.
+answer_handler node::after_copying(answer_handler on_answer, milliseconds time_limit) {
+  return [this, tell = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_answer a) {
+    if (a.refused) return tell(std::move(a));
+    const auto answer = std::make_shared<command_answer>(std::move(a));
+    const auto pending = std::make_shared<pending_operation>([tell, answer](std::optional<rejection> why) {
+      tell(why ? command_answer{std::move(why), {}, false} : std::move(*answer));
+    });
+    const auto copied = [answer, pending](const reference_data::sync_result& found) {
+      for (const auto shard : found.missing)
+        telemetry::log(telemetry::level::warn, "a shard has not confirmed a change of reference data; it is sent again until it does",
+                       {{"shard", std::to_string(shard)}});
+      answer->pending_shards = found.missing;
+      pending->answer({});
+    };
+    if (const auto running = answers_.enter())
+      shared_->references->sync(reference_data::sync_goal::all_shards, answers_.guard(copied),
+                                milliseconds(deadline_ms - given_.time->steady_ms()));
+  };
 }
 
 // A key finds or makes its aggregate. A number from outside may be any: a record under one that was never allocated would make the
@@ -357,6 +382,9 @@ void node::skip_to(std::uint64_t next_offset) {
 }
 
 void node::take_in(message_batch messages, std::function<void(const batch_receipt&)> done) {
+  const auto running = answers_.enter();
+  if (!running) return;
+  if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: they wait in their shard
   send_to(shared_->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
 }

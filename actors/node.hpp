@@ -20,7 +20,6 @@
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/reference_data.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
 #include "base/process/gate.hpp"
@@ -59,7 +58,6 @@ struct node_dependencies {
   std::function<void()> confirm_lead;
   // Of one shard among several
   read_elsewhere read;
-  reference_data::reader read_references;
   std::function<void(const message_batch&)> send_to_shard;  ///< to its leader; what is lost is sent again
   const storage::homes* homes = nullptr;
   /// Where faults are enabled: tells `store` what to ask before a commit ({}: nothing), and kills this process.
@@ -84,7 +82,7 @@ class node final : public shard_door {
   /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. A reader that merges the events of
   /// all shards waits for this one until then.
   void skip_to(std::uint64_t next_offset);
-  /// Messages of another shard for aggregates of this one. `done` as `arriving` has it, in actors/messaging/arrivals.hpp.
+  /// Messages of another shard. `done` as `arriving` has it, in actors/messaging/arrivals.hpp; it is not called for a reference_message.
   void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);
   /// Of what this shard has sent.
   void take_receipt(const batch_receipt& r);
@@ -136,6 +134,7 @@ class node final : public shard_door {
   std::optional<rejection> overload() const;
   bool has_aggregate(const storage::address& a) const;
   void store_fact(command_request request, answer_handler on_answer);
+  answer_handler after_copying(answer_handler on_answer, milliseconds time_limit);
   void submit(std::shared_ptr<delivery> d, milliseconds time_limit, answer_handler on_answer);
   void remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);

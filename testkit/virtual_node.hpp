@@ -87,7 +87,6 @@ class virtual_node {
     parts.confirm_lead = confirm_lead;
     parts.send_to_shard = send_to_shard;
     parts.homes = homes;
-    parts.read_references = read_references;
     parts.read = read;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
     parts.by_hand = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
@@ -164,7 +163,6 @@ class virtual_node {
   std::function<void()> confirm_lead;                               ///< as node_dependencies has it, from the next start on
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, and the next
   std::shared_ptr<service_transport> transport;
-  actors::reference_data::reader read_references;
   actors::read_elsewhere read;
   const storage::homes* homes = nullptr;
   int killed = 0;                                          ///< how often a fault meant to kill the process

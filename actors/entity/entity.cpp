@@ -14,10 +14,7 @@ namespace crema::actors {
 
 namespace {
 
-struct go_on {};    // entity → itself: a slowed delivery's time has come
-struct caught_up {  // to an entity that waits for reference data
-  std::optional<rejection> why_not;
-};
+struct go_on {};  // entity → itself: a slowed delivery's time has come
 constexpr milliseconds look_whether_over_every{100};
 
 }  // namespace
@@ -45,7 +42,7 @@ caf::behavior entity::make_behavior() {
         on_seen(seen);
         show_progress();
       },
-      [this](go_on) { go_on_with_slowed(); }, [this](const caught_up& c) { on_caught_up(c.why_not); },
+      [this](go_on) { go_on_with_slowed(); }, [this](const reference_data::sync_result& r) { on_synced(r); },
       [this](retire) {
         ending_ = true;
         quit();
@@ -151,23 +148,18 @@ void entity::go_on_with_slowed() {
   show_progress();
 }
 
-void entity::await_reference_data(delivery_ptr d) {
-  hold_back(std::move(d));
-  shared_.references->renew([self = caf::actor_cast<caf::actor_addr>(this)](std::optional<rejection> why) {
-    send_to(caf::actor_cast<caf::actor>(self), caught_up{std::move(why)});
+void entity::await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far) {
+  busy_ = true;
+  chain_ = std::move(so_far);
+  (chain_ ? chain_->cause : make_obstacle().slowed) = std::move(d);
+  shared_.references->sync(goal, [self = caf::actor_cast<caf::actor_addr>(this)](const reference_data::sync_result& r) {
+    send_to(caf::actor_cast<caf::actor>(self), r);
   });
 }
 
-void entity::on_caught_up(const std::optional<rejection>& why_not) {
-  auto d = std::exchange(obstacle_->slowed, nullptr);
-  busy_ = false;
-  if (why_not) record_handled(*d, true, name_of(why_not->kind));
-  if (!why_not)
-    decide_and_act(std::move(d), nullptr, true);
-  else if (must_arrive(*d))
-    report_failure(std::move(d), why_not->detail, false);
-  else
-    refuse(d, *why_not);
+void entity::on_synced(const reference_data::sync_result& synced) {
+  auto d = std::exchange(chain_ ? chain_->cause : obstacle_->slowed, nullptr);
+  decide_and_act(std::move(d), std::move(chain_), &synced);
   handle_backlog();
   show_progress();
 }
@@ -217,7 +209,7 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
   return std::nullopt;
 }
 
-void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up) {
+void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const reference_data::sync_result* synced) {
   busy_ = false;
   if (!so_far) {
     if (auto why = precondition(*d)) {
@@ -232,15 +224,18 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool 
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
     if (handler == nullptr) throw std::logic_error("nobody handles " + std::string(d->payload.type().name));
-    reference_data::reading references(*shared_.references);
+    reference_data::reading references(*shared_.references, synced);
     const auto g = circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (decided && !so_far && d->kind == delivery_kind::request && !d->creates)
       if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
         decided = rejection::conflict("In its present state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
                                       " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
-    if (!so_far && !has_caught_up && references.may_be_stale(!decided)) {
-      await_reference_data(d);
+    if (const auto goal = references.needs()) {
+      await_sync(*goal, d, std::move(so_far));
+    } else if (const auto& failure = references.failure()) {
+      record_handled(*d, true, name_of(failure->kind));
+      must_arrive(*d) ? report_failure(std::move(d), failure->detail, false) : refuse(d, *failure);
     } else if (!decided) {
       record_handled(*d, false, name_of(decided.why().kind));
       refuse(d, std::move(decided.why()));
@@ -347,9 +342,15 @@ void entity::on_seen(const seen_elsewhere& seen) {
   } else {
     const auto& row = *seen.row;
     const auto empty = row ? std::shared_ptr<void>() : context.state->make();
-    reference_data::reading references(*shared_.references);
+    reference_data::reading references(*shared_.references, seen.synced ? &*seen.synced : nullptr);
     const auto g = circumstances(seen.partner.id, row.has_value(), {}, references);
     auto decided = context.handler_of(seen.command.type())->decide(row ? row->row.data() : empty.get(), seen.command.data(), g);
+    if (const auto goal = references.needs())
+      return shared_.references->sync(*goal, [self = caf::actor_cast<caf::actor_addr>(this), again = seen](const auto& synced) mutable {
+        again.synced = synced;
+        send_to(caf::actor_cast<caf::actor>(self), std::move(again));
+      });
+    if (references.failure()) decided = *references.failure();
     if (!decided)
       r.refused = std::move(decided.why());
     else if (!decided->events.empty() || !decided->asks.empty() || decided->has_effects())
@@ -585,7 +586,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
   const bool was_pending = must_arrive(*d) && declaration().is_pending && declaration().is_pending(state_.fields.data());
   state_.fields = std::move(next);
   state_.version = r.version;
-  if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->invalidate(); });
+  if (declaration().is_reference_data) request.on_durable.push_back([all = shared_.references] { all->note_change(); });
   release_answer(request, d);
   const auto written = append(std::move(request), *d, was_pending);
   if (!written) return true;

@@ -145,6 +145,7 @@ class entity : public base_actor {
     storage::address partner;
     value command;
     result<std::optional<stored_row>> row;
+    std::optional<reference_data::sync_result> synced = {};
   };
 
   // One message at a time
@@ -157,12 +158,12 @@ class entity : public base_actor {
   void hold_back(delivery_ptr d);
   void go_on_with_slowed();
   std::optional<rejection> precondition(const delivery& d) const;
-  void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, bool has_caught_up = false);
+  void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const reference_data::sync_result* synced = nullptr);
   std::shared_ptr<const storage::stored_call> stored_call_of(const service_declaration& service, const value& call, timestamp at) const;
   void keep_as_dead_letter(delivery& d, const rejection& why);
   given circumstances(std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
-  void await_reference_data(delivery_ptr d);
-  void on_caught_up(const std::optional<rejection>& why_not);
+  void await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far);
+  void on_synced(const reference_data::sync_result& synced);
   void report_failure(delivery_ptr d, const std::string& error, bool counts = true);
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});

@@ -1,81 +1,103 @@
 // The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 74).
 //
-// In one shard, a commit that changes them drops the cache before its answer leaves. With several, those of other shards are kept
-// under a lease, which begins when they are asked for. The answer to a change waits until every older lease has ended.
+// A commit that changes this shard's rows drops the cache before its answer leaves. The rows of other shards are copies, which
+// actors/messaging/reference_copier keeps current (ADR 105). Requests for that actor wait here, so they outlast its restart.
 //
 // Thread-safe.
 #pragma once
 
 #include <atomic>
-#include <map>
+#include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <set>
+#include <vector>
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/directory.hpp"
 #include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "storage/tables/reference_part.hpp"
 
 namespace crema::actors {
 
-class reference_data : public std::enable_shared_from_this<reference_data> {
+class reference_data {
  public:
-  /// The same on all nodes of a cluster, of any version: FROZEN.
-  static constexpr milliseconds lease{200};
-  using tables = std::map<const record_type*, std::vector<reference_row>>;
-  /// Calls back once, on any thread: with what all other shards had committed before the call, or why that is not known.
-  using reader = std::function<void(std::function<void(result<tables>)>)>;
+  /// Longer than an election, and than a leader without a majority keeps its term.
+  static constexpr milliseconds sync_time_limit{2000};
 
-  /// `own`: this shard's state. `read_others`: empty where there is one shard.
+  enum class sync_goal : std::uint8_t {
+    catch_up,    ///< this leader has finished its first exchange with the other shards
+    all_shards,  ///< each shard has answered a question that was sent after the request, and has stored this shard's rows
+  };
+  struct sync_result {
+    sync_goal goal = sync_goal::catch_up;
+    std::vector<shard_id> missing = {};  ///< have not answered in time
+    std::set<stored_id> populated = {};  ///< contexts with an aggregate in a shard that has answered
+  };
+  struct sync_request {
+    sync_goal goal = sync_goal::catch_up;
+    std::int64_t deadline_ms = 0;  ///< steady
+    std::function<void(const sync_result&)> done;
+  };
+  struct wake_copier {};
+
+  /// `own`: this shard's state.
   reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time, const storage::store& own,
-                 reader read_others)
-      : system_(system), settings_(settings), time_(time), own_(own), read_others_(std::move(read_others)) {}
+                 handle_slot& copier);
 
-  /// What one shard has. Of each other context that has an aggregate, one row with default values stands for all of them.
-  static tables read(const system_declaration& system, const storage::snapshot& now);
-  static void add(tables& to, const tables& more);
+  /// A change of this shard's rows is committed.
+  void note_change();
+  /// Only with several shards. `done` is called once, on any thread, unless the node stops first.
+  void sync(sync_goal goal, std::function<void(const sync_result&)> done, milliseconds time_limit = sync_time_limit);
 
-  /// They are read anew for the next decision.
-  void invalidate() noexcept { ++generation_; }
-  /// Begins a new lease, and calls `then` with why not, or with nothing. Any thread may call back.
-  void renew(std::function<void(std::optional<rejection>)> then);
+  // For the copier
+  std::vector<sync_request> take_requests();
+  void add_request(sync_request request);
+  void set_copy(shard_id owner, std::string rows);
+  bool has_caught_up() const noexcept { return has_caught_up_; }
+  void set_caught_up() noexcept { has_caught_up_ = true; }
+  static bool has_rows(const storage::snapshot& now, const context_declaration& c);
 
   /// What one decision looks up. Throws what the store throws.
   class reading final : public lookups {
    public:
-    explicit reading(reference_data& all) : all_(all) {}
+    /// `synced`: set when the decision is made again.
+    reading(reference_data& all, const sync_result* synced) : all_(all), synced_(synced) {}
     std::span<const reference_row> rows_of(const record_type& state) override;
     bool has_any(const record_type& state) override;
     timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
     std::string random_token() override { return all_.settings_.random_token(); }
-    /// The decision has to be made again after renew(). A refusal always is: its caller may have read a change that is not answered yet.
-    bool may_be_stale(bool refused) const noexcept { return read_ && all_.read_others_ && (refused || !leased_ || needs_all_shards_); }
+
+    /// Set: the decision does not count, and has to be made again after sync().
+    std::optional<sync_goal> needs() const noexcept { return needs_; }
+    /// Set: the decision does not count, because it depends on a shard that does not answer.
+    const std::optional<rejection>& failure() const noexcept { return failure_; }
 
    private:
-    const tables& read();
-
     reference_data& all_;
-    std::shared_ptr<const tables> read_;
-    bool leased_ = false;
-    bool needs_all_shards_ = false;  // it has asked for what no lease covers
+    const sync_result* const synced_;
+    std::shared_ptr<const storage::reference_tables> read_;
+    std::optional<sync_goal> needs_;
+    std::optional<rejection> failure_;
   };
 
  private:
-  bool has_lease();
-  std::shared_ptr<const tables> cached();
-  void begin_lease(std::int64_t asked_ms, tables of_others);
+  std::shared_ptr<const storage::reference_tables> cached();
 
   const system_declaration& system_;
   const runtime_settings& settings_;
   const clock& time_;
   const storage::store& own_;
-  const reader read_others_;
+  handle_slot& copier_;
+  std::atomic<bool> has_caught_up_;
   std::atomic<std::uint64_t> generation_{1};
-  std::atomic<std::int64_t> lease_end_ms_{0}, renewed_ms_{0};
-  std::mutex mutex_;  // guards the three below
-  tables of_others_;
+  std::mutex mutex_;                 // guards all below
+  std::vector<std::string> copies_;  // by shard; this shard's stays empty
   std::uint64_t cached_generation_ = 0;
-  std::shared_ptr<const tables> cached_;
+  std::shared_ptr<const storage::reference_tables> cached_;
+  std::vector<sync_request> requests_;
 };
 
 }  // namespace crema::actors

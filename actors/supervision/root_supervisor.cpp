@@ -13,6 +13,7 @@
 #include "actors/background/scheduler.hpp"
 #include "actors/background/timers.hpp"
 #include "actors/messaging/arrivals.hpp"
+#include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/layout.hpp"
@@ -22,8 +23,8 @@ namespace crema::actors {
 namespace {
 
 // The root of the tree: one supervisor a context, the timers, the housekeeper and, where they are needed, the bookkeeper, the builder,
-// the schedules, the fault keeper and the arrivals from other shards. What exceeds its intensity ends the node, which then recovers from
-// what is on disk.
+// the schedules, the fault keeper, the arrivals from other shards and the reference copier. What exceeds its intensity ends the node, which
+// then recovers from what is on disk.
 class root_supervisor : public supervisor {
  public:
   root_supervisor(caf::actor_config& cfg, services& shared, std::function<void(const std::string&)> give_up)
@@ -41,6 +42,7 @@ class root_supervisor : public supervisor {
     if (!storage::unfinished_builds(*shared_.store.read()).empty()) all.push_back({"builder"});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_keeper});
     if (shared_.settings.place.shards > 1) all.push_back({"arrivals", &shared_.directory.arrivals});
+    if (shared_.settings.place.shards > 1) all.push_back({"references", &shared_.directory.reference_copier});
     supervise(std::move(all));
     for (std::size_t i = 0; i < children().size(); ++i) start(i);
     return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { tell_of_faults(); });
@@ -66,6 +68,9 @@ class root_supervisor : public supervisor {
     if (which == "bookkeeper") return spawn_bookkeeper(*this, {s.types, s.time, s.store, s.journal, s.books});
     if (which == "builder") return spawn_builder(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal});
     if (which == "arrivals") return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher});
+    if (which == "references")
+      return spawn_reference_copier(
+          *this, {s.system, s.settings, s.time, s.store, s.journal, *s.references, s.send_to_shard, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_keeper(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
     return spawn_housekeeper(*this, {s.settings, s.store, s.journal, s.ages, s.scrub});
   }

@@ -13,7 +13,6 @@
 
 #include "actors/backups.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/reference_data.hpp"
 #include "actors/stored_feed.hpp"
 #include "actors/stored_queries.hpp"
 #include "base/process/process.hpp"
@@ -263,7 +262,6 @@ class sharded_system final : public deployment {
       of_shard.store.log.new_log_id = process::random_number();
       of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
       of_shard.node.read = [this](collection_ref from, std::uint64_t id, auto done) { door_->fetch(from, id, std::move(done)); };
-      of_shard.node.read_references = [this, shard](auto done) { read_references(shard, std::move(done)); };
       of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
       of_shard.node.homes = homes_.get();
       of_shard.node.copy = p.make_copy({shard, shards});
@@ -275,7 +273,7 @@ class sharded_system final : public deployment {
     }
     door_ = std::make_unique<cluster::sharded_door>(cluster::sharded_door::parts{
         std::move(doors), p.runtime.sort_rows_max, process::random_number(), homes_.get(), [this](auto go) { await_cut(std::move(go)); },
-        [this](auto go) { outlast_leases(std::move(go)); }, p.cluster.replicas != 0, std::bind_front(complete_backup, p.store)});
+        p.cluster.replicas != 0, std::bind_front(complete_backup, p.store)});
   }
   ~sharded_system() override { stop(); }
 
@@ -339,7 +337,6 @@ class sharded_system final : public deployment {
       }
       keep_up();
       look_at_cuts();
-      release_answers();
       if (steady_clock::now() < spread_at) continue;
       for (auto& s : shards_) s.spread_lead();
       spread_at = steady_clock::now() + spread_every;
@@ -383,27 +380,11 @@ class sharded_system final : public deployment {
     }
   }
 
-  void outlast_leases(std::function<void()> go) {
-    constexpr auto longest = actors::reference_data::lease * 11 / 10;  // another node's clock may run slower
-    wake_after([&] { held_answers_.emplace_back(steady_clock::now() + longest, std::move(go)); });
-  }
-
-  void release_answers() {
-    std::vector<std::function<void()>> due;
-    {
-      const std::lock_guard lock(mutex_);
-      for (; !held_answers_.empty() && held_answers_.front().first <= steady_clock::now(); held_answers_.pop_front())
-        due.push_back(std::move(held_answers_.front().second));
-      is_behind_ = is_behind_ || !held_answers_.empty();
-    }
-    for (const auto& go : due) go();
-  }
-
-  // Each try begins with another shard, as one that answers is enough where no number is old.
+  // Each try begins with another shard, as one that answers is enough.
   void learn_homes(const std::stop_token& stop) {
     for (shard_id first = 0; !stop.stop_requested(); first = (first + 1) % static_cast<shard_id>(shards_.size())) {
       try {
-        return homes_->learn(first, [this](shard_id s) { return shards_[s].reader().old_numbers(); });
+        return homes_->learn(shards_[first].reader().old_numbers());
       } catch (const query_refused&) {  // no shard has a leader yet, as readiness and the status say
       } catch (const std::exception& e) {
         telemetry::log(telemetry::level::error, "a shard's old numbers cannot be read", {{"what", e.what()}});
@@ -411,29 +392,6 @@ class sharded_system final : public deployment {
       std::mutex nothing;
       std::unique_lock lock(nothing);
       std::condition_variable_any().wait_for(lock, stop, learn_again_after, [] { return false; });
-    }
-  }
-
-  void read_references(shard_id but, std::function<void(result<actors::reference_data::tables>)> done) {
-    struct gathering {
-      std::mutex mutex;
-      std::size_t open = 0;
-      result<actors::reference_data::tables> all{actors::reference_data::tables()};
-    };
-    const auto so_far = std::make_shared<gathering>();
-    so_far->open = shards_.size() - 1;
-    for (shard_id shard = 0; shard < shards_.size(); ++shard) {
-      if (shard == but) continue;
-      shards_[shard].reader().fetch_references([so_far, done](result<actors::reference_data::tables> part) {
-        std::unique_lock lock(so_far->mutex);
-        if (!part)
-          so_far->all = std::move(part);
-        else if (so_far->all)
-          actors::reference_data::add(*so_far->all, *part);
-        if (--so_far->open > 0) return;
-        lock.unlock();
-        done(std::move(so_far->all));
-      });
     }
   }
 
@@ -447,7 +405,6 @@ class sharded_system final : public deployment {
   std::condition_variable_any woken_;
   bool is_behind_ = false;  // an event came: shards that have none may hold it back
   std::vector<cut> cuts_;   // for which somebody waits
-  std::deque<std::pair<steady_clock::time_point, std::function<void()>>> held_answers_;  // until then; in order
   std::vector<std::unique_ptr<subscription>> wakes_;
   std::jthread thread_, learning_;
 };

@@ -13,7 +13,7 @@ enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FRO
 
 // Which of a message's optional parts follow. FROZEN
 enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32 };
-enum : std::uint8_t { is_elsewhere = 1, is_refused = 2, is_replayed = 4, has_row = 8 };
+enum : std::uint8_t { is_elsewhere = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
@@ -74,6 +74,7 @@ command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_cata
     decoder{in}(a.resource.id, a.resource.version);
     a.resource.row = decode_value(in, types);
   }
+  if ((flags & has_pending_shards) != 0) decoder{in}(a.pending_shards);
   return a;
 }
 
@@ -217,13 +218,15 @@ std::string encode(const forwarded_answer& a) {
   const auto& refused = a.answer.refused;
   const auto& row = a.answer.resource;
   const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_elsewhere) | flag(refused.has_value(), is_refused) |
-                                               flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row));
+                                               flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row) |
+                                               flag(!a.answer.pending_shards.empty(), has_pending_shards));
   auto out = encode(message_kind::answer, a.number, a.term, flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
     encoder{out}(row.id, row.version);
     encode_value(row.row, out);
   }
+  if (!a.answer.pending_shards.empty()) encoder{out}(a.answer.pending_shards);
   return out;
 }
 

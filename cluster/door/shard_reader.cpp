@@ -29,8 +29,7 @@ namespace {
 // What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/links.md has what follows, and the answers.
 enum class question : std::uint8_t {
   value = 1,    ///< of one key
-  references,   ///< all rows of reference data
-  entries,      ///< of a table, from a key on
+  entries = 3,  ///< of a table, from a key on
   last_entry,   ///< of a table, before a key
   count,        ///< of a table's entries
   page,         ///< of a collection or a finder
@@ -87,18 +86,6 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
   return out;
 }
 
-std::string references_of(const system_declaration& system, const storage::snapshot& now) {
-  auto all = actors::reference_data::read(system, now);
-  std::string out;
-  for (const auto& c : system.contexts) {
-    if (!c.resource) continue;
-    std::string rows;
-    for (const auto& row : all[c.state]) put_stored_row(rows, {row.id, 0, row.state});
-    encoder{out}(c.id, rows);
-  }
-  return out;
-}
-
 }  // namespace
 
 // Answers questions from this node's replica, once that has everything that was acknowledged before.
@@ -122,7 +109,7 @@ class shard_server {
     replica_.await_linearizable([this, what, asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
       if (why)
         done(std::move(*why));
-      else if (what == question::value || what == question::view_row || what == question::references)
+      else if (what == question::value || what == question::view_row)
         done(answer(asked));
       else
         post([this, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
@@ -178,12 +165,11 @@ class shard_server {
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
       case question::view_row: return view_row_of(in);
-      case question::references: return queries_.query([&](const storage::snapshot& now) { return references_of(replica_.system, now); });
       case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
       case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
       case question::count: return encode(replica_.state.read()->count(read_table(in)));
       case question::page: return page_of(in);
-      case question::old_numbers: return old_numbers();
+      case question::old_numbers: return queries_.query([&](const auto& now) { return storage::homes::list_old(now, replica_.system); });
       case question::copy: return copy_for(in.fixed64());
       case question::piece: return piece_of(in);
     }
@@ -212,14 +198,6 @@ class shard_server {
     auto out = encode(found->complete, found->total);
     for (const auto& row : found->rows) put_stored_row(out, row);
     return out;
-  }
-
-  std::string old_numbers() {
-    const std::lock_guard lock(old_numbers_mutex_);
-    if (!old_numbers_.empty()) return old_numbers_;
-    auto listed = queries_.query([&](const auto& now) { return storage::homes::list_old(now, replica_.system); });
-    if (replica_.is_there()) old_numbers_ = listed;
-    return listed;
   }
 
   // Empty: it is still being made.
@@ -293,9 +271,6 @@ class shard_server {
   const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
   const actors::stored_queries queries_;
   const std::filesystem::path directory_;
-
-  std::mutex old_numbers_mutex_;
-  std::string old_numbers_;  // they never change; empty: not listed yet
 
   struct lent_copy {
     std::shared_future<void> made;
@@ -558,24 +533,6 @@ void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done
 
 std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {
   return row_in(calls_->call(row_question(from, id)), *resource_of(parts_.replica.system, from).row, id);
-}
-
-void shard_reader::fetch_references(std::function<void(result<actors::reference_data::tables>)> done) {
-  calls_->call(encode(question::references), [&system = parts_.replica.system, done = std::move(done)](const result<std::string>& answer) {
-    done(decoded<actors::reference_data::tables>(answer, [&](std::string_view bytes) {
-      actors::reference_data::tables all;
-      for (wire::reader in(bytes); !in.done();) {
-        const auto c = std::ranges::find(system.contexts, static_cast<stored_id>(in.varint()), &context_declaration::id);
-        wire::reader rows(in.bytes());
-        if (c == system.contexts.end() || !c->resource) continue;  // no rule of this version reads it
-        while (!rows.done()) {
-          auto r = read_stored_row(rows, *c->state);
-          all[c->state].push_back({r.id, std::move(r.row)});
-        }
-      }
-      return all;
-    }));
-  });
 }
 
 result<page> shard_reader::ask_for(const page_query& wanted) const try {

@@ -17,7 +17,6 @@
 #include <string_view>
 
 #include "actors/runtime/clock.hpp"
-#include "actors/runtime/reference_data.hpp"
 #include "cluster/door/forwarded.hpp"
 #include "core/codec.hpp"
 #include "storage/store.hpp"
@@ -56,7 +55,6 @@ class shard_reader final : public storage::store {
   bool is_here() const { return parts_.replica.is_there(); }
 
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
-  void fetch_references(std::function<void(result<actors::reference_data::tables>)> done);
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   result<page> ask_for(const page_query& wanted) const;

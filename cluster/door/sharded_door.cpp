@@ -86,8 +86,6 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
 void sharded_door::ask(command_request request, answer_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
-  if (context.is_reference_data)
-    on_answer = [this, tell = std::move(on_answer)](const command_answer& a) { parts_.outlast_leases([=] { tell(a); }); };
   if (const auto id = request.id) return door_of(context.index, *id).ask(std::move(request), std::move(on_answer));
   const auto placed = context.shard_for(0, request.command, static_cast<shard_id>(count()));
   const auto by_key = [&](const idempotency_key& k) {

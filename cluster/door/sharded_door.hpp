@@ -29,8 +29,6 @@ class sharded_door final : public front_door {
     const storage::homes* homes = nullptr;  ///< null where each number says where it lives
     /// Calls back once what the shards have here begins with one moment of all.
     std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
-    /// Calls back once no shard decides by the reference data that it has now (actors/runtime/reference_data.hpp).
-    std::function<void(std::function<void()>)> outlast_leases = [](const std::function<void()>& go) { go(); };
     bool learns_homes = false;  ///< it refuses requests until `homes` has learnt; else only while a shard is elsewhere
     /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
     std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};

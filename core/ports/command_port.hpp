@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
+#include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
@@ -31,6 +33,8 @@ struct command_answer {
   std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command
   bool replayed = false;             ///< the first answer under the same idempotency key, given again
+  /// Of a change of reference data: the shards that have not confirmed their copy of it.
+  std::vector<shard_id> pending_shards = {};
 };
 
 /// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.

@@ -346,6 +346,11 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
     note_applied_wait(result, plan.wait_s);
   }
   if (answer.replayed) result.header("Idempotency-Replayed", "true");
+  if (!answer.pending_shards.empty()) {
+    std::string shards;
+    for (const auto shard : answer.pending_shards) shards.append(shards.empty() ? "" : ", ").append(std::to_string(shard));
+    result.header("Crema-Pending-Shards", shards);
+  }
   return result;
 }
 
@@ -353,7 +358,7 @@ std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_p
   if (plan.wait_s == 0 || answer.refused || r.verb == method::remove || !answer.resource.row) return std::nullopt;
   if (!plan.entry->context->is_pending(answer.resource.row.data())) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {
-                     return answered(s, r, plan, {std::nullopt, now.value_or(answer.resource), answer.replayed});
+                     return answered(s, r, plan, {std::nullopt, now.value_or(answer.resource), answer.replayed, answer.pending_shards});
                    }};
 }
 

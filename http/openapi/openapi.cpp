@@ -42,6 +42,7 @@ json shared_headers() {
   add("Vary", text, "The headers of a request on which this answer depends.");
   add("Location", formatted("uri"), "Where the new resource is.");
   add("Idempotency-Replayed", {{"const", "true"}}, "The first answer under this Idempotency-Key, given again.");
+  add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their copy of this change yet.");
   add("Preference-Applied", text, "`wait=` and the seconds for which the answer would have waited at most.");
   add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
   add("Crema-History", text, "Which history the offsets are of; every restore or recovery begins another.");

@@ -228,6 +228,19 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   for (const auto& f : r.finders) paths[all + "/search/" + f.name]["get"] = conditional(finder_operation(r, f));
 }
 
+// To each operation that changes the collection.
+void add_pending_shards(json& paths, const resource_declaration& r) {
+  const auto add = [](json& o) {
+    for (const auto* status : {"200", "201", "204"})
+      if (o["responses"].contains(status)) o["responses"][status]["headers"]["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
+  };
+  const auto all = "/" + r.collection, item = all + "/{id}";
+  for (const auto& [on, method] : verb_methods)
+    if (offers(r, on)) add(paths[on == verb::create ? all : item][method]);
+  for (const auto& v : r.verbs)
+    if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
+}
+
 // To each operation that answers with one resource of the collection.
 void add_waiting(json& paths, const resource_declaration& r) {
   const auto add = [](json& o, const char* status) {
@@ -518,6 +531,8 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
     if (c.resource) add_collection(document, *c.resource, "Resources and their commands.", times);
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
+  for (const auto& c : system.contexts)
+    if (c.is_reference_data) add_pending_shards(document["paths"], *c.resource);
   for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
   add_events(document, system, settings);
   add_documents(document, system);

@@ -23,6 +23,7 @@
 #include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/queries.hpp"
+#include "storage/tables/reference_part.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/schedule_marks.hpp"
 #include "storage/tables/stored_schema.hpp"
@@ -557,6 +558,10 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   });
   finish_equally(into, report.last_time);
   for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
+  if (shards > 1) {
+    homes::write_list(to, system);
+    copy_reference_parts(to, system);
+  }
   for (auto* const s : to) {
     note_spellings(*s, system);
     begin_making(*s, making::views);  // the rest of it is there

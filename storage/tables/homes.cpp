@@ -1,7 +1,9 @@
 #include "storage/tables/homes.hpp"
 
 #include <algorithm>
+#include <bit>
 
+#include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
 #include "storage/tables/layout.hpp"
@@ -10,7 +12,7 @@ namespace crema::storage {
 
 namespace {
 
-constexpr std::string_view home_notes_prefix = "home/", home_keys_prefix = "home/key/";
+constexpr std::string_view home_notes_prefix = "home/", home_keys_prefix = "home/key/", home_list_key = "home/all";
 constexpr std::uint64_t numbers_in_note = 4096;
 
 std::string home_notes_of(stored_id context) { return std::string(home_notes_prefix) + std::to_string(to_number(context)) + "/"; }
@@ -19,6 +21,22 @@ std::string home_note_key(stored_id context, std::uint64_t id) { return home_not
 std::string home_note_key(std::string_view idempotency_key) { return std::string(home_keys_prefix) + to_hex(idempotency_key); }
 
 bool has_bit(std::string_view bits, std::uint64_t n) noexcept { return n / 8 < bits.size() && (bits[n / 8] >> n % 8 & 1) != 0; }
+
+// For each bit of (shard + 1), a bitmap of the numbers up to `highest`.
+std::string home_bitmaps(std::span<store* const> shards, stored_id context, std::uint64_t highest) {
+  const auto bytes = highest / 8 + 1;
+  std::string all(static_cast<std::size_t>(std::bit_width(shards.size())) * bytes, '\0');
+  for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+    const auto now = shards[shard]->read();
+    std::string own;
+    for (std::uint64_t first = 0; first <= highest; first += numbers_in_note)
+      own.append(now->get(table::meta, home_note_key(context, first)).value_or(""));
+    own.resize(bytes);
+    for (std::size_t at = 0; at < all.size(); ++at)
+      if (((shard + 1) >> at / bytes & 1U) != 0) all[at] = static_cast<char>(all[at] | own[at % bytes]);
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -87,46 +105,59 @@ void homes::copy(const snapshot& from, const type_catalog& of_from, transaction&
   copy_notes(home_keys_prefix, home_keys_prefix);
 }
 
-std::string homes::list_old(const snapshot& now, const system_declaration& system) {
-  std::string out;
-  wire::put_varint(out, system.contexts.size());
+void homes::write_list(std::span<store* const> shards, const system_declaration& system) {
+  std::string numbers;
   for (const auto& c : system.contexts) {
-    const auto highest = read_number(now, table::meta, allocated_before_key(c.id)).value_or(0);
-    std::string bits;
-    for (std::uint64_t first = 0; first <= highest; first += numbers_in_note)
-      bits.append(now.get(table::meta, home_note_key(c.id, first)).value_or(""));
-    bits.resize(highest / 8 + 1);
-    wire::put_varint(out, to_number(c.id));
-    wire::put_varint(out, highest);
-    out.append(bits);
+    const auto highest = read_number(*shards.front()->read(), table::meta, allocated_before_key(c.id));
+    if (!highest) continue;
+    wire::put_varint(numbers, to_number(c.id));
+    wire::put_varint(numbers, *highest);
+    numbers.append(home_bitmaps(shards, c.id, *highest));
   }
-  const auto at = now.open(table::meta);
-  for (bool there = at->seek(home_keys_prefix); there && at->key().starts_with(home_keys_prefix); there = at->next())
-    out.append(at->value());
-  return out;
+  if (numbers.empty()) return;
+  std::string list;
+  wire::put_bytes(list, numbers);
+  for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+    const auto now = shards[shard]->read();
+    const auto at = now->open(table::meta);
+    for (bool there = at->seek(home_keys_prefix); there && at->key().starts_with(home_keys_prefix); there = at->next())
+      wire::put_varint(list.append(at->value()), shard);
+  }
+  for (auto* const s : shards) {
+    const auto tx = s->write();
+    tx->put(table::meta, home_list_key, list);
+    tx->commit();
+  }
 }
 
-void homes::learn(shard_id first, const std::function<std::string(shard_id)>& listed) {
+std::string homes::list_old(const snapshot& now, const system_declaration& system) {
+  if (const auto list = now.get(table::meta, home_list_key)) return std::string(*list);
+  if (std::ranges::any_of(system.contexts, [&](const auto& c) { return now.get(table::meta, allocated_before_key(c.id)).has_value(); }))
+    throw storage_error(storage_errc::format, with_program_name("the list of old numbers is missing; 'crema restore' writes it"));
+  return {};
+}
+
+void homes::learn(std::string_view listed) {
   old_homes found;
   found.numbers.assign(contexts_.size(), {0});
-  bool has_any = true;
-  for (shard_id n = 0; n < shards_ && has_any; ++n) {
-    const auto shard = (first + n) % shards_;
-    const auto list = listed(shard);
-    wire::reader in(list);
-    has_any = false;
-    for (auto left = in.varint(); left > 0; --left) {
-      const auto context = std::ranges::find(contexts_, static_cast<stored_id>(in.varint()));
-      const auto highest = in.varint();
-      const auto bits = in.take(highest / 8 + 1);
-      if (context == contexts_.end()) continue;  // of a newer version
-      auto& of_context = found.numbers[static_cast<std::size_t>(context - contexts_.begin())];
-      has_any = has_any || highest > 0;
+  wire::reader in(listed);
+  for (wire::reader numbers(in.done() ? listed : in.bytes()); !numbers.done();) {
+    const auto context = std::ranges::find(contexts_, static_cast<stored_id>(numbers.varint()));
+    const auto highest = numbers.varint();
+    std::vector<std::uint8_t> of_context;
+    for (shard_id bit = 1; bit <= shards_; bit *= 2) {
+      const auto bitmap = numbers.take(highest / 8 + 1);
       of_context.resize(highest + 1);
       for (std::uint64_t id = 1; id <= highest; ++id)
-        if (has_bit(bits, id)) of_context[id] = static_cast<std::uint8_t>(shard + 1);
+        if (has_bit(bitmap, id)) of_context[id] = static_cast<std::uint8_t>(of_context[id] | bit);
     }
-    while (!in.done()) found.keys.emplace(in.take(sizeof idempotency_key::key), shard);
+    if (std::ranges::max(of_context) > shards_) throw decode_error("an old number is in a shard that does not exist");
+    if (context == contexts_.end()) continue;  // of a newer version
+    found.numbers[static_cast<std::size_t>(context - contexts_.begin())] = std::move(of_context);
+  }
+  while (!in.done()) {
+    const auto key = in.take(sizeof idempotency_key::key);
+    found.keys.emplace(key, static_cast<shard_id>(in.varint()));
   }
   learnt_ = std::move(found);
   for (std::size_t context = 0; context < learnt_.numbers.size(); ++context) allocated_before_[context] = learnt_.numbers[context].size();

@@ -1,6 +1,7 @@
 // In which shard an aggregate lives. Its number says so, unless that was allocated when the data were in another number of shards
 // (storage/maintenance/redistribution.hpp). The restore has then noted in each shard which old numbers live there, also of aggregates that
-// are not made yet. These notes never change.
+// are not made yet. Each shard also has a list of the notes of all, so that a node needs only one shard to find any aggregate.
+// Notes and list never change.
 //
 // Thread-safe.
 #pragma once
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,14 +50,16 @@ class homes {
   static void write(transaction& tx, const old_homes& all, shard_id shard, const system_declaration& system);
   /// The same, for a restore that leaves everything in its shard.
   static void copy(const snapshot& from, const type_catalog& of_from, transaction& to, const system_declaration& system);
+  /// Once all shards have their notes: gives each the list of all. FROZEN: docs/formats/tables.md.
+  static void write_list(std::span<store* const> shards, const system_declaration& system);
 
   /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
   void note_highest_old(const snapshot& now) const;
-  /// The old numbers and keys that one shard has. FROZEN: docs/formats/links.md.
+  /// The old numbers and keys of all shards. Empty: there are none. Throws storage_error (format) if the list is missing.
   static std::string list_old(const snapshot& now, const system_declaration& system);
   /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
-  /// a shard. If `first` has no old numbers at all, no other one is asked. One thread. Throws decode_error, and what `listed` throws.
-  void learn(shard_id first, const std::function<std::string(shard_id)>& listed);
+  /// any shard. One thread. Throws decode_error.
+  void learn(std::string_view listed);
   bool has_learnt() const noexcept { return has_learnt_; }
 
  private:

@@ -1,12 +1,16 @@
-// What deciders read without a message: never older than an answer, in one shard and under a lease.
+// What deciders read without a message: in one shard, and from the copies of several (ADR 105).
 #include "actors/runtime/reference_data.hpp"
 
+#include <caf/send.hpp>
 #include <catch2/catch.hpp>
 
+#include "actors/messaging/reference_message.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/menu.hpp"
 #include "behaviors/cafeteria/shop.hpp"
-#include "tests/actors/stepped_node.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/seeds.hpp"
+#include "tests/actors/stepped_shards.hpp"
 
 namespace crema::testing::reference_data_test {
 
@@ -31,26 +35,67 @@ struct till : stepped_node {
   }
 };
 
-// The menu is another shard's, whose changes come without a word.
-struct till_among_shards : till {
-  std::vector<std::function<void(result<reference_data::tables>)>> waiting;
-  std::int64_t price = 100;
+using sent = std::shared_ptr<stepped_node::pending>;
+using shard_list = std::vector<shard_id>;
+constexpr auto time_limit = reference_data::sync_time_limit;
 
-  till_among_shards() {
-    read_references = [this](auto go) { waiting.push_back(std::move(go)); };
-    crash();
-    run_until_idle();
+// The latte lives in shard 0, and costs 100.
+struct tills : stepped_shards {
+  std::uint64_t latte = 0;
+  std::vector<actors::message_batch> held;
+
+  explicit tills(shard_id shards = 3) : stepped_shards(cafeteria::cafeteria(), with_menu(), shards) {
+    latte = run(0, "menu", {}, cafeteria::add_product{"latte", 100})->answer.value().resource.id;
+    wait(1s);
   }
-  reference_data::tables menu() const { return {{&type_of<cafeteria::product>(), {{1, value::of(cafeteria::product{"latte", price})}}}}; }
-  void answer(const std::optional<rejection>& why = {}) {
-    REQUIRE_FALSE(waiting.empty());
-    for (const auto& go : std::exchange(waiting, {})) why ? go(*why) : go(menu());
+  sent run(shard_id shard, std::string_view context, std::optional<std::uint64_t> id, auto command,
+           std::optional<idempotency_key> key = {}) {
+    auto s = (*this)[shard].send(context, id, std::move(command), key);
     run_until_idle();
+    return s;
   }
-  void take_lease() {
-    const auto first = order_at(100);
-    answer();
-    REQUIRE(first->ok());
+  sent set_price(std::int64_t price, std::optional<idempotency_key> key = {}) {
+    return run(0, "menu", latte, cafeteria::change_product{price}, key);
+  }
+  sent set_currency(const char* code) { return run(0, "shop", {}, cafeteria::set_up_shop{std::nullopt, code}); }
+  sent order(shard_id shard, std::int64_t price) {
+    for (int n = 0;; ++n) {
+      const cafeteria::place_order c{"010" + std::to_string(n), "latte", 1, price};
+      if ((*this)[0].system().context_named("order").shard_for(0, value::of(c), size()) == shard) return run(shard, "order", {}, c);
+    }
+  }
+  // Without any time passing.
+  bool sells_at(shard_id shard, std::int64_t price) {
+    const auto wrong = order(shard, price + 1);
+    return wrong->done() && !wrong->ok() && order(shard, price)->ok();
+  }
+  void cut_off(const std::set<shard_id>& shards) {
+    intercepts = [this, shards](const actors::message_batch& b) {
+      if (!shards.contains(b.from) && !shards.contains(b.to)) return false;
+      held.push_back(b);
+      return true;
+    };
+  }
+  void deliver(const actors::message_batch& b) { (*this)[b.to].node().take_in(b, {}); }
+  void fail_over(shard_id shard) {
+    (*this)[shard].pass_time(1ms);
+    (*this)[shard].crash();
+    (*this)[shard].run_until_idle();
+  }
+  void miss_price(shard_id shard, std::int64_t price) {
+    cut_off({shard});
+    const auto change = set_price(price);
+    wait(time_limit - 100ms);
+    REQUIRE_FALSE(change->done());
+    wait(100ms);
+    REQUIRE(change->ok());
+    REQUIRE(change->answer->pending_shards == shard_list{shard});
+  }
+  storage::reference_part stored_in(shard_id shard) { return storage::reference_part::read(*(*this)[shard].disk()->read(), 0); }
+  std::int64_t stored_price(shard_id shard) {
+    storage::reference_tables all;
+    storage::add_reference_rows(all, stored_in(shard).rows, (*this)[0].system());
+    return all.at(&type_of<cafeteria::product>()).front().state.as<cafeteria::product>()->price;
   }
 };
 
@@ -68,58 +113,166 @@ TEST_CASE("reference data: a change counts from its answer on, and after a resta
   CHECK(n.order_at(200)->ok());
 }
 
-TEST_CASE("reference data: under a lease nobody waits, and behind it nobody decides by what is old") {
-  till_among_shards n;
-  n.take_lease();
-  n.price = 200;
-  n.advance(reference_data::lease - 1ms);
-  CHECK(n.order_at(100)->ok());
-  CHECK(n.waiting.size() == 1);  // the next lease is asked for
-  n.advance(1ms);
-  const auto late = n.order_at(100);
-  CHECK_FALSE(late->done());
-  n.answer();
-  REQUIRE((late->done() && late->answer->refused));
-  CHECK(late->answer->refused->field == "amt");
+TEST_CASE("reference data: given an answered change, then orders and refusals need no other shard, and nothing is sent") {
+  tills all;
+  CHECK(all.set_price(200)->answer.value().pending_shards.empty());
+  all.wait(1s);
+  all.cut_off({0, 1, 2});
+  all.wait(10s);
+  for (shard_id shard = 0; shard < 3; ++shard) CHECK(all.sells_at(shard, 200));
+  CHECK(all.held.empty());
 }
 
-TEST_CASE("reference data: a lease begins when it is asked for, not when it is granted") {
-  till_among_shards n;
-  n.order_at(100);
-  n.advance(reference_data::lease);
-  n.answer();
-  CHECK_FALSE(n.order_at(100)->done());
+TEST_CASE("reference data: a removal is copied, too") {
+  tills all;
+  REQUIRE(all.run(0, "menu", all.latte, cafeteria::remove_product{})->ok());
+  CHECK(all.order(1, 7)->ok());
 }
 
-TEST_CASE("reference data: who knows a newer price than the lease is not refused") {
-  till_among_shards n;
-  n.take_lease();
-  n.price = 200;
-  const auto early = n.order_at(200);
-  n.answer();
-  CHECK(early->ok());
+TEST_CASE("reference data: given a shard that was cut off, then it is named, and gets the change from any shard") {
+  tills all;
+  all.miss_price(2, 200);
+  CHECK(all.sells_at(1, 200));
+  CHECK(all.sells_at(2, 100));
+  all.cut_off({0});
+  all.wait(300ms);
+  CHECK(all.sells_at(2, 200));
 }
 
-TEST_CASE("reference data: a late answer to an earlier question does not replace the rows of a later lease") {
-  till_among_shards n;
-  n.order_at(100);
-  const auto [earlier, old_menu] = std::pair(std::exchange(n.waiting, {}), n.menu());
-  n.advance(1ms);
-  n.price = 200;
-  n.order_at(200);
-  n.answer();
-  earlier.front()(old_menu);
-  n.run_until_idle();
-  CHECK(n.order_at(200)->ok());
+TEST_CASE("reference data: given a new leader that missed a change, then it catches up before its first order") {
+  tills all;
+  all.miss_price(2, 200);
+  all.fail_over(2);
+  const auto old_price = all.order(2, 100), new_price = all.order(2, 200);
+  all.wait(1s);
+  CHECK_FALSE(old_price->done());
+  all.cut_off({0});  // the owner is not needed
+  all.wait(100ms);
+  CHECK(old_price->answer.value().refused.value().field == "amt");
+  CHECK(new_price->ok());
 }
 
-TEST_CASE("reference data: where other shards cannot be asked, the caller is told and nothing is recorded") {
-  till_among_shards n;
-  const auto sent = n.order_at(100);
-  n.answer(rejection{rejection_kind::stopped, "No node leads.", {}});
-  REQUIRE((sent->done() && sent->answer->refused));
-  CHECK(sent->answer->refused->kind == rejection_kind::stopped);
-  CHECK(n.event_names().empty());
+TEST_CASE("reference data: given a restart or a restore while no other shard answers, then the stored copy counts") {
+  tills all;
+  all.cut_off({0, 1, 2, 3});
+  if (const auto shards = GENERATE(0U, 2U, 3U, 4U); shards == 0)
+    all.crash();
+  else
+    all.restore(shards);
+  all.wait(time_limit);
+  for (shard_id shard = 0; shard < all.size(); ++shard) CHECK(all.sells_at(shard, 100));
+}
+
+TEST_CASE("reference data: given a leader that ends between commit and copying, then the repeated request waits for the copies") {
+  tills all;
+  const idempotency_key key{{1}, 1};
+  all.cut_off({0});
+  const auto first = all.set_price(200, key);
+  all.fail_over(0);
+  CHECK(first->answer.value().refused.value().kind == rejection_kind::outcome_unknown);
+  const auto again = all.set_price(200, key);
+  CHECK_FALSE(again->done());
+  all.cut_off({});
+  all.wait(100ms);
+  CHECK(again->answer.value().replayed);
+  CHECK(all.sells_at(1, 200));
+}
+
+TEST_CASE("reference data: a waiting answer outlasts a restart of the copier") {
+  tills all;
+  all.cut_off({2});
+  const auto change = all.set_price(200);
+  caf::anon_send_exit(all[0].shared().directory.reference_copier.get(), caf::exit_reason::kill);
+  all.cut_off({});
+  all.wait(1s);
+  CHECK(change->ok());
+  CHECK(all.sells_at(2, 200));
+}
+
+TEST_CASE("reference data: a change is answered within its own time limit") {
+  tills all;
+  all.cut_off({2});
+  const auto change = all[0].send("menu", all.latte, cafeteria::change_product{200}, {}, {}, 400ms);
+  all.wait(300ms);
+  CHECK(change->answer.value().pending_shards == shard_list{2});
+}
+
+TEST_CASE("reference data: an answer to a former leader does not count for a new one") {
+  tills all(2);
+  all.fail_over(1);
+  all.cut_off({1});
+  all.run_until_idle();
+  const auto late = all.held.at(0);
+  REQUIRE(actors::reference_message::decode(late.messages, 2).is_answer);
+  all.miss_price(1, 200);
+  all.fail_over(1);
+  all.deliver(late);
+  all.run_until_idle();
+  CHECK_FALSE(all.order(1, 100)->done());
+}
+
+TEST_CASE("reference data: given a copy of commits that their owner has lost, then the owner's rows replace it") {
+  tills all;
+  const auto rows = all.stored_in(1).rows;
+  all.set_price(200);
+  {
+    const auto tx = all[1].disk()->write();
+    tx->put(storage::table::meta, storage::reference_part::key(0), storage::reference_part::of(GENERATE(2U, 9U), rows).encode());
+    tx->commit();
+  }
+  all.crash();
+  all.wait(1s);
+  for (shard_id shard = 0; shard < 3; ++shard) CHECK(all.sells_at(shard, 200));
+}
+
+TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
+  tills all(2);
+  const actors::reference_message m{false, 1, 1, {{9, 9}, {}}, {{0, "x"}}};
+  all.cut_off({0});
+  all.deliver({0, 1, actors::reference_message::context, {}, m.encode()});
+  all.run_until_idle();
+  CHECK(all.sells_at(1, 100));
+}
+
+TEST_CASE(
+    "reference data: given fail-overs and lost, late and repeated messages, then each shard that is not named has stored the change") {
+  const auto [first, last] = seeds(8);
+  std::size_t named = 0, confirmed = 0;
+  for (auto seed = first; seed <= last; ++seed) {
+    CAPTURE(seed);
+    chance random(seed);
+    tills all;
+    all.cut_off({0, 1, 2});
+    std::int64_t price = 100;
+    std::vector<std::int64_t> at_least(all.size(), price);
+    sent change;
+    for (int step = 0; step < 3000; ++step) {
+      const auto shard = static_cast<shard_id>(random.below(all.size()));
+      if (!change) change = all[0].send("menu", all.latte, cafeteria::change_product{++price});
+      if (random.one_in(300)) all.fail_over(shard);
+      if (random.one_in(30)) all[shard].pass_time(random.one_in(10) ? time_limit : 50ms);
+      random.one_in(6) ? void(all[shard].commit()) : all[shard].run_actors();
+      if (!all.held.empty() && random.one_in(2)) {
+        std::swap(all.held.back(), all.held[random.below(all.held.size())]);
+        if (!random.one_in(5)) all.deliver(all.held.back());
+        if (!random.one_in(5)) all.held.pop_back();
+      }
+      for (shard_id s = 1; s < all.size(); ++s) {
+        if (change->ok()) {
+          const bool is_named = std::ranges::count(change->answer->pending_shards, s) > 0;
+          ++(is_named ? named : confirmed);
+          if (!is_named) at_least[s] = price;
+        }
+        REQUIRE(all.stored_price(s) >= at_least[s]);
+        at_least[s] = all.stored_price(s);
+      }
+      if (change->done()) change.reset();
+    }
+    all.cut_off({});
+    all.wait(1s);
+    for (shard_id s = 0; s < all.size(); ++s) CHECK(all.sells_at(s, all[0].row<cafeteria::product>("menu", all.latte)->price));
+  }
+  CHECK(std::min(named, confirmed) > 0);
 }
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {
@@ -130,18 +283,21 @@ TEST_CASE("reference data: whether there is any order is seen at once, also wher
   CHECK(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"}).refused);
 }
 
-TEST_CASE("reference data: whether another shard has any order is asked anew, also under a lease") {
-  till_among_shards n;
-  REQUIRE_FALSE(n.ask("shop", {}, cafeteria::set_up_shop{std::nullopt, "KRW"}).refused);
-  n.order_at(1);  // refused, but it takes a lease
-  n.answer();
-  const auto change = n.send("shop", {}, cafeteria::set_up_shop{std::nullopt, "EUR"});
-  n.run_until_idle();
-  REQUIRE(n.waiting.size() == 1);
-  n.waiting.front()(reference_data::tables{{&type_of<cafeteria::order>(), {{0, value::of(cafeteria::order{})}}}});
-  n.run_until_idle();
-  REQUIRE((change->done() && change->answer->refused));
-  CHECK(change->answer->refused->field == "currency");
+TEST_CASE("reference data: one shard proves that there is an order, and only all prove that there is none") {
+  tills all;
+  REQUIRE(all.set_currency("EUR")->ok());
+  REQUIRE(all.set_currency("KRW")->ok());
+  all.cut_off({2});
+  const auto refusal = [&](std::chrono::milliseconds after) {
+    const auto change = all.set_currency("EUR");
+    all.wait(after);
+    return change->answer.value().refused.value();
+  };
+  CHECK_THAT(refusal(time_limit).detail, Catch::StartsWith("Shard 2 does not answer"));
+  REQUIRE(all.order(1, 100)->ok());
+  CHECK(refusal(time_limit).field == "currency");
+  REQUIRE(all.order(0, 100)->ok());
+  CHECK(refusal(0ms).field == "currency");
 }
 
 }  // namespace crema::testing::reference_data_test

@@ -1,4 +1,4 @@
-// The leaders of all shards of a system in virtual time, with links that lose nothing. They can be restored into other shards.
+// The leaders of all shards of a system in virtual time. They can be restored into other shards.
 #pragma once
 
 #include <deque>
@@ -21,6 +21,9 @@ class stepped_shards {
     start(empty_stores(shards), {});
     run_until_idle();
   }
+
+  /// Set: true takes the batch off its link.
+  std::function<bool(const actors::message_batch&)> intercepts;
 
   stepped_node& operator[](shard_id shard) { return *nodes_.at(shard); }
   shard_id size() const { return static_cast<shard_id>(nodes_.size()); }
@@ -131,6 +134,7 @@ class stepped_shards {
       n.transport = transport_;
       n.homes = homes_.get();
       n.send_to_shard = [this](const actors::message_batch& b) {
+        if (intercepts && intercepts(b)) return;
         link_.emplace_back([this, b] {
           nodes_[b.to]->node().take_in(b, [this](const actors::batch_receipt& r) { nodes_[r.from]->node().take_receipt(r); });
         });

@@ -55,6 +55,9 @@ TEST_CASE("layout: given a message between nodes, then it has the bytes that ear
   check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6}), "02 01 02 03 04 05 06");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
   check_hex(encode(forwarded_answer{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
+  const auto pending = encode(forwarded_answer{300, 9, false, {{}, {}, false, {0, 3}}});
+  check_hex(pending, "02 ac02 09 10 02 00 03");
+  CHECK(std::get<forwarded_answer>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
 }
 
 TEST_CASE("layout: given what a replica keeps about itself, then it has the bytes that earlier versions stored") {

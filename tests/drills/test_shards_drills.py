@@ -140,6 +140,35 @@ def test_an_order_in_any_shard_keeps_the_currency(tmp_path, shard, phone):
         assert node.post("/shops", json={"currency": "EUR"}).status_code == 409
 
 
+def test_the_menu_needs_no_shard_that_is_down(make_node, cluster_with, tmp_path):
+    """Each node has one shard, and n1 has shard 0. The data were restored from one shard, so their numbers are old."""
+    phones = [PHONES[3], PHONES[1], PHONES[0]]  # by shard
+
+    def sells_at(node, shard, price):
+        bodies = [{"phoneNumber": phones[shard], "productName": "latte", "qty": 1, "amt": amount} for amount in (price + 1, price)]
+        return [node.post("/orders", json=body).status_code for body in bodies] == [422, 201]
+
+    alone = make_node()
+    assert alone.post("/products", json={"productName": "latte", "price": 100}).ok
+    alone.stop()
+    restore(alone.data, tmp_path / "three", "--shards", "3")
+    n1, n2, n3 = cluster_with(tmp_path / "three", 1).nodes.values()
+    changed = n3.patch("/products/1", json={"price": 200})
+    assert changed.status_code == 200 and "Crema-Pending-Shards" not in changed.headers
+
+    n1.kill9()
+    assert sells_at(n2, 2, 200)
+    changed = n3.patch("/products/1", json={"price": 300})
+    assert (changed.status_code, changed.headers["Crema-Pending-Shards"]) == (200, "0")
+
+    n2.kill9()  # the latte's own shard
+    for node, shard in [(n3, 2), (n1, 0)]:  # from its stored copy, and from that of another shard
+        node.kill9()
+        node.launch()
+        wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, 30, "its shard answers")
+        assert sells_at(node, shard, 300)
+
+
 def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
     def phones(node, path):
         [rows] = node.get(path).json()["_embedded"].values()

@@ -54,19 +54,18 @@ std::string location_of(const http::response& r) {
 class running_system {
  public:
   running_system(const story& s, actors::runtime_settings settings, disks data, milliseconds age, bool learns_homes)
-      : disks_(std::move(data)),
-        homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
+      : disks_(std::move(data)), homes_([this](shard_id shard) -> const storage::store& { return *disks_[shard]; }, count(), s.declare()) {
     std::vector<shard_door*> doors;
     for (shard_id shard = 0; shard < count(); ++shard) {
       settings.place = {shard, count()};
       auto& n = nodes_.emplace_back(s.declare(), settings, std::shared_ptr<storage::store>(std::shared_ptr<void>(), disks_[shard].get()));
       n.clock().advance(age);
       n.sink = sink;
-      if (count() > 1) connect(n, shard);
+      if (count() > 1) connect(n);
       n.start();
       doors.push_back(&n.node());
     }
-    if (learns_homes) homes_.learn(0, [&](shard_id shard) { return storage::homes::list_old(*disks_[shard]->read(), system()); });
+    if (learns_homes) homes_.learn(storage::homes::list_old(*disks_.back()->read(), system()));
     if (count() > 1) sharded_.emplace(cluster::sharded_door::parts{doors, settings.sort_rows_max, settings.seed, &homes_});
     transport_.emplace(door(), nodes_.front().clock(), settings.seed);
     for (const auto& c : system().contexts) {
@@ -172,16 +171,10 @@ class running_system {
  private:
   shard_id count() const noexcept { return static_cast<shard_id>(disks_.size()); }
 
-  void connect(testing::virtual_node& n, shard_id shard) {
+  void connect(testing::virtual_node& n) {
     n.homes = &homes_;
     n.read = [this](collection_ref from, std::uint64_t id, auto done) {
       if (transport_) door().fetch(from, id, std::move(done));  // not while the shards stop
-    };
-    n.read_references = [this, shard](const auto& done) {
-      actors::reference_data::tables all;
-      for (shard_id other = 0; other < count(); ++other)
-        if (other != shard) actors::reference_data::add(all, actors::reference_data::read(system(), *disks_[other]->read()));
-      done(std::move(all));
     };
     n.send_to_shard = [this](const actors::message_batch& b) {
       under_way_.emplace_back([this, b] {

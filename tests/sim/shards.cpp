@@ -144,7 +144,7 @@ class world {
     homes_ = std::make_unique<storage::homes>(state_of, shards, people_who_call());
     if (plan_.nodes > 1) {
       // A shard without a leader cannot be asked.
-      homes_->learn(0, [&](shard_id s) { return storage::homes::list_old(*disks[s]->read(), people_who_call()); });
+      homes_->learn(storage::homes::list_old(*disks.front()->read(), people_who_call()));
       nodes_ = make_shard_nodes({random_.below(~std::uint64_t{0}), shards, plan_.nodes, plan_.broken}, disks, out_);
     }
     for (shard_id shard = 0; shard < shards; ++shard) {

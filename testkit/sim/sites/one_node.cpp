@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "cluster/door/sharded_door.hpp"
-#include "storage/memory/memory_store.hpp"
 #include "testkit/sim/sites/disk.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -116,22 +115,13 @@ class one_node final : public site {
     const auto& system = shards_.front().system();
     const auto count = static_cast<shard_id>(shards_.size());
     homes_.emplace([this](shard_id shard) -> const storage::store& { return *shards_[shard].disk(); }, count, system);
-    homes_->learn(0, [&](shard_id) { return storage::homes::list_old(*storage::make_memory_store()->read(), system); });
-    for (shard_id shard = 0; shard < count; ++shard) connect(shards_[shard], shard);
+    homes_->learn({});
+    for (auto& n : shards_) connect(n);
   }
-  void connect(testing::virtual_node& n, shard_id shard) {
+  void connect(testing::virtual_node& n) {
     n.homes = &*homes_;
     n.read = [this](collection_ref from, std::uint64_t id, auto done) {
       if (transport_) door().fetch(from, id, std::move(done));  // not while the shards start or stop
-    };
-    n.read_references = [this, shard](const auto& done) {
-      under_way_.emplace_back([this, shard, done] {
-        actors::reference_data::tables all;
-        for (shard_id other = 0; other < shards_.size(); ++other)
-          if (other != shard)
-            actors::reference_data::add(all, actors::reference_data::read(door().system(), *shards_[other].disk()->read()));
-        done(std::move(all));
-      });
     };
     n.send_to_shard = [this](const actors::message_batch& b) {
       under_way_.emplace_back([this, b] {

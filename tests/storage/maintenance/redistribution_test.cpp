@@ -159,12 +159,24 @@ TEST_CASE("redistribution: who has learnt the old numbers finds them without rea
   const auto three = moved(with_cups(), 3);
   const homes reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   homes learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
-  learning.learn(1, [&](shard_id s) { return homes::list_old(*three[s]->read(), the_system()); });
+  learning.learn(homes::list_old(*three[GENERATE(0U, 1U, 2U)]->read(), the_system()));
   for (const auto context : {cups, tallies})
     for (std::uint64_t id = 1; id <= 20; ++id) {
       CHECK(learning.is_old(context, id) == reading.is_old(context, id));
       CHECK(learning.of(context, id) == reading.of(context, id));
     }
+}
+
+TEST_CASE("redistribution: given old numbers without their list, then they are refused until they are restored again") {
+  const auto three = moved(with_cups(), 3);
+  const auto listed = homes::list_old(*three[0]->read(), the_system());
+  {
+    const auto tx = three[0]->write();
+    tx->erase(table::meta, "home/all");
+    tx->commit();
+  }
+  CHECK_THROWS_WITH(homes::list_old(*three[0]->read(), the_system()), Catch::Contains("restore"));
+  CHECK(homes::list_old(*moved(three, 3)[0]->read(), the_system()) == listed);
 }
 
 TEST_CASE("redistribution: given aggregates that have a timer and no events, then each timer is where its aggregate is looked for") {

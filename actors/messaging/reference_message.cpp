@@ -1,0 +1,34 @@
+#include "actors/messaging/reference_message.hpp"
+
+#include "core/codec.hpp"
+
+namespace crema::actors {
+
+std::string reference_message::encode() const {
+  wire::writer out;
+  out.byte(is_answer);
+  out.fixed64(session);
+  out.varint(round);
+  for (shard_id owner = 0; owner < versions.size(); ++owner) {
+    out.varint(versions[owner].number);
+    out.fixed64(versions[owner].hash);
+    out.byte(rows.contains(owner));
+    if (rows.contains(owner)) out.bytes(rows.at(owner));
+  }
+  out.varint(populated.size());
+  for (const auto id : populated) out.varint(to_number(id));
+  return out.str();
+}
+
+reference_message reference_message::decode(std::string_view bytes, shard_id shards) {
+  wire::reader in(bytes);
+  reference_message m{in.byte() != 0, in.fixed64(), in.varint()};
+  for (shard_id owner = 0; owner < shards; ++owner) {
+    m.versions.push_back({in.varint(), in.fixed64()});
+    if (in.byte() != 0) m.rows.emplace(owner, in.bytes());
+  }
+  for (auto left = in.varint(); left > 0; --left) m.populated.insert(static_cast<stored_id>(in.varint()));
+  return m;
+}
+
+}  // namespace crema::actors

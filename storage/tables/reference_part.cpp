@@ -1,0 +1,70 @@
+#include "storage/tables/reference_part.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+#include "core/codec.hpp"
+#include "storage/tables/layout.hpp"
+
+namespace crema::storage {
+
+reference_part reference_part::of(std::uint64_t number, std::string rows) {
+  const auto hash = XXH3_64bits(rows.data(), rows.size());
+  return {{number, hash}, std::move(rows)};
+}
+
+reference_part reference_part::read(const snapshot& now, shard_id owner) {
+  const auto bytes = now.get(table::meta, key(owner));
+  if (!bytes) return {};
+  wire::reader in(*bytes);
+  const auto number = in.varint();
+  return of(number, std::string(in.rest()));
+}
+
+std::string reference_part::key(shard_id owner) { return "reference/" + std::to_string(owner); }
+
+std::string reference_part::encode() const {
+  std::string out;
+  wire::put_varint(out, version.number);
+  return out + rows;
+}
+
+std::string read_reference_rows(const snapshot& now, const system_declaration& system) {
+  std::string out;
+  for (const auto& c : system.contexts) {
+    if (!c.is_reference_data) continue;
+    const auto prefix = collection_prefix(c.resource->id);
+    const auto at = now.open(table::state);
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
+      wire::put_varint(out, to_number(c.id));
+      wire::put_varint(out, tail_number(at->key()));
+      wire::put_bytes(out, at->value());
+    }
+  }
+  return out;
+}
+
+void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system) {
+  for (wire::reader in(rows); !in.done();) {
+    const auto c = std::ranges::find(system.contexts, static_cast<stored_id>(in.varint()), &context_declaration::id);
+    const auto id = in.varint();
+    const auto row = in.bytes();
+    if (c != system.contexts.end() && c->is_reference_data) to[c->state].push_back({id, decode_row(*c->state, id, row).row});
+  }
+}
+
+void copy_reference_parts(std::span<store* const> shards, const system_declaration& system) {
+  std::map<shard_id, std::string> parts;
+  for (shard_id owner = 0; owner < shards.size(); ++owner)
+    if (auto rows = read_reference_rows(*shards[owner]->read(), system); !rows.empty())
+      parts[owner] = reference_part::of(1, std::move(rows)).encode();
+  if (parts.empty()) return;
+  for (auto* const s : shards) {
+    const auto tx = s->write();
+    for (const auto& [owner, part] : parts) tx->put(table::meta, reference_part::key(owner), part);
+    tx->commit();
+  }
+}
+
+}  // namespace crema::storage

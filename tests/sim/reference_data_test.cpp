@@ -1,0 +1,72 @@
+// A menu in several shards, under the faults of the simulation.
+#include <catch2/catch.hpp>
+
+#include "behaviors/cafeteria/menu.hpp"
+#include "storage/tables/reference_part.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/simulation.hpp"
+#include "tests/sim/stories.hpp"
+
+namespace crema::sim::reference_data_test {
+
+namespace {
+
+using http::method;
+
+constexpr shard_id shards = 3;
+constexpr std::size_t first_products = 3;
+constexpr int price = 100;
+
+wish new_product(std::size_t n) { return {method::post, "/products", {{"productName", std::to_string(n)}, {"price", price}}}; }
+
+wish next(testing::chance& random, const knowledge& known) {
+  if (random.one_in(6)) return new_product(known.asked);
+  if (random.one_in(6))
+    return {method::patch, "/products/" + std::to_string(known.some("products", random)), {{"soldOut", random.one_in(3)}}};
+  return {method::post,
+          "/orders",
+          {{"phoneNumber", "010" + std::to_string(random.below(9))},
+           {"productName", std::to_string(random.below(first_products))},
+           {"qty", 1},
+           {"amt", random.one_in(4) ? price + 1 : price}}};
+}
+
+// The first products were answered before any order was sent.
+void check_orders(const final_state& end, findings& found) {
+  for (const auto& a : end.requests) {
+    if (a.verb != method::post || a.path != "/orders" || !end.requests[std::stoul(a.body.value("productName", ""))].granted) continue;
+    found.expect(a.body.at("amt") == price ? a.last_status != 422 : !a.granted, "request ", a.number, " has not met the menu");
+  }
+}
+
+void check_copy(const final_state& end, findings& found) {
+  storage::reference_tables copy;
+  for (shard_id owner = 0; owner < shards; ++owner)
+    storage::add_reference_rows(copy, storage::reference_part::read(*end.store.read(), owner).rows, end.system);
+  std::map<std::uint64_t, bool> copied, original;
+  for (const auto& row : copy[&type_of<cafeteria::product>()]) copied[row.id] = row.state.as<cafeteria::product>()->sold_out;
+  for (const auto& [id, p] : end.rows<cafeteria::product>("menu")) original[id] = p.sold_out;
+  found.expect(copied == original, "the first shard's copy is not the menu");
+}
+
+}  // namespace
+
+TEST_CASE("simulated menu: given shards and faults, then orders meet the menu, and the copy ends as the original") {
+  auto s = story_of("cafeteria");
+  for (std::size_t n = 0; n < first_products; ++n) s.opening.push_back(new_product(n));
+  s.next = next;
+  std::size_t orders = 0;
+  s.check = [&](const final_state& end, findings& found) {
+    check_orders(end, found);
+    check_copy(end, found);
+    orders += end.granted(method::post, "orders").size();
+  };
+  const auto [first, last] = testing::seeds(20);
+  for (auto seed = first; seed <= last; ++seed) {
+    CAPTURE(seed);
+    REQUIRE(run(s, {.seed = seed, .faults = faults_of(seed), .broken = {}, .shards = shards}).found.all() == std::vector<std::string>{});
+  }
+  CHECK(orders > last - first);
+}
+
+}  // namespace crema::sim::reference_data_test
