@@ -112,7 +112,7 @@ int backup(const remote& node, const std::string& directory, bool incremental) {
 struct arguments {
   std::string system, config_file, data, listen;
   std::vector<std::string> sets;
-  std::string node_name, node_listen;
+  std::string node_name, node_listen, timeout = "30m";
   std::vector<std::string> join, names, roles, claims, forget;
   std::string noted, certificate;
   std::int64_t hours = 8, days = 0;
@@ -341,9 +341,14 @@ class command_line {
     auto& s = add_remote(group, "status", "Who leads, who follows, and what is wrong",
                          [this] { return args_.watch ? watch_cluster(node(), err_) : show_cluster(node()); });
     s.add_flag("--watch", args_.watch, "Show it anew each second");
+    auto& d = add_remote(group, "drain", "Take a node out of service, and wait until it can be stopped",
+                         [this] { return drain_node(node(), args_.node_name, args_.timeout, err_); });
+    d.add_option("NODE", args_.node_name, "Its name")->required();
+    d.add_option("--timeout", args_.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
+    d.footer(
+        "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the time has passed.\n"
+        "Examples:\n  crema cluster drain n2 --timeout 2h");
     const cluster_change changes[] = {
-        {"drain", "Let a node lead no more, and be sent no requests, before it is stopped",
-         " leads no more, and is not ready for requests: it can be stopped."},
         {"add", "Let a drained node do its part again; a new node only has to be started", " does its part again."},
         {"lead", "Hand the lead to a node", " leads."},
         {"remove", "Take a node that is gone for good out of the cluster", " is out of the cluster."}};

@@ -5,6 +5,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <thread>
 #include <utility>
 
 #include "app/cli/terminal.hpp"
@@ -129,6 +130,21 @@ json fault_fields(const fault_options& o) {
   return fields;
 }
 
+json pending_stop(const std::string& reason) { return {{"state", "pending"}, {"reasons", json::array({reason})}}; }
+
+json stop_of(const json& cluster, const std::string& name) {
+  for (const auto& member : array_at(cluster, "nodes"))
+    if (member_at(member, "node") == name && member.contains("stop")) return member["stop"];
+  return pending_stop(name + " is not drained yet.");
+}
+
+std::string reasons_of(const json& stop) {
+  std::string lines;
+  for (const auto& reason : array_at(stop, "reasons"))
+    if (reason.is_string()) lines += "\n  " + one_line(reason.get<std::string>(), long_text);
+  return lines;
+}
+
 }  // namespace
 
 remote::remote(std::string url, std::string token, std::ostream& to, bool as_json) try
@@ -236,6 +252,32 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
   const auto done = "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
   node.out << (node.prints_json ? a.body : done) << '\n';
   return 0;
+}
+
+int drain_node(const remote& node, const std::string& name, const std::string& timeout, std::ostream& progress) {
+  constexpr std::chrono::milliseconds poll_every{250};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(duration_ms("--timeout", timeout));
+  const auto undo = with_program_name("\nThe drain stays in effect. To undo it: crema cluster add ") + name;
+  bool is_drained = false;
+  const auto poll = [&] {
+    if (!is_drained) {
+      const auto a = node.send(node.request("POST", "/actuator/cluster/" + encoded(name) + "/drain", "{}"));
+      if (a.status == 503) return pending_stop(text_at(json_or_discarded(a.body), "detail", long_text));  // a shard has no leader
+      if (a.status >= 300) node.fail(a);
+      is_drained = true;
+    }
+    return stop_of(node.fetch("/actuator/cluster"), name);
+  };
+  for (std::string reported;; std::this_thread::sleep_for(poll_every)) {
+    const auto stop = poll();
+    const auto state = text_at(stop, "state"), reasons = reasons_of(stop);
+    if (state == "safe") return node.print(stop, [&](const json&) { node.out << name << " is drained, and can be stopped.\n"; });
+    if (state == "unsafe") throw command_failed("Do not stop " + name + ". Bring another node into service first." + reasons + undo);
+    if (std::chrono::steady_clock::now() >= deadline)
+      throw command_failed("Do not stop " + name + " yet. --timeout " + timeout + " has passed; repeat the command to wait longer." +
+                           reasons + (is_drained ? undo : ""));
+    if (std::exchange(reported, reasons) != reasons) progress << "Waiting until " << name << " can be stopped:" << reasons << std::endl;
+  }
 }
 
 }  // namespace crema::cli

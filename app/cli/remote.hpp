@@ -90,6 +90,9 @@ struct fault_options {
 /// Throws usage_error for a time that cannot be read. The node checks what fits together.
 int add_fault(const remote& node, const fault_options& o, std::optional<std::uint32_t> shard);
 
+/// Waits until the node can be stopped, and reports to `progress` what it waits for. `timeout`: "10m". Throws command_failed.
+int drain_node(const remote& node, const std::string& name, const std::string& timeout, std::ostream& progress);
+
 /// 0: it is ready; `live`: only whether it is alive.
 int show_health(const remote& node, bool live);
 /// The supervision tree; with `all` also each of many children that have nothing to tell.

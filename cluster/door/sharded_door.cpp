@@ -9,6 +9,7 @@
 
 #include <crema/placement.hpp>
 #include "cluster/door/command_desk.hpp"
+#include "cluster/host/cluster_status.hpp"
 #include "storage/directory/data_directory.hpp"
 
 namespace crema::cluster {
@@ -75,6 +76,7 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
         if (same.contains("behind")) node["behind"] = std::max(same.value("behind", 0U), node.value("behind", 0U));
       }
     }
+    if (auto stop = show_stop(shards, node.at("node")); !stop.is_null()) node["stop"] = std::move(stop);
     node["replicas"] = std::move(replicas);
     node["leads"] = std::move(leads);
   }

@@ -1,12 +1,15 @@
 #include "cluster/host/cluster_status.hpp"
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/process/process.hpp"
+#include "cluster/host/membership.hpp"
+
 namespace crema::cluster {
 
 namespace {
@@ -37,8 +40,52 @@ std::uint64_t behind(const cluster_view& v, const node_report& r) {
   return v.agreement.committed - std::min(v.agreement.committed, r.applied);
 }
 
+constexpr std::array<std::string_view, 3> stop_state_names{"safe", "pending", "unsafe"};
+
+json show_verdict(const stop_verdict& verdict) {
+  return {{"state", stop_state_names.at(static_cast<std::size_t>(verdict.state))},
+          {"reasons", verdict.reason.empty() ? json::array() : json::array({verdict.reason})}};
+}
+
+stop_verdict not_drained(const std::string& node) { return {stop_state::pending, node + " is not drained yet."}; }
+
+stop_verdict still_moving(const cluster_view& v, const std::string& node) {
+  auto reason = "The replica on " + node + " has not moved yet.";
+  for (const auto& [name, row] : v.nodes) {
+    if (name == node) continue;
+    if (!is_reached(v, name))
+      reason += " " + name + " cannot be reached, and the move may need it: start it, or remove it.";
+    else if (has(v.who.learners, row.replica))
+      reason += " " + name + " is receiving a copy.";
+  }
+  return {stop_state::pending, std::move(reason)};
+}
+
+// `node` keeps its replica. If it has no vote yet, it may get one at any moment.
+stop_verdict judge_other_voters(const cluster_view& v, const std::string& node) {
+  const auto voters = v.who.voters.size() + (has(v.who.voters, v.nodes.at(node).replica) ? 0 : 1);
+  std::size_t remaining = 0, current = 0, joining = 0;
+  std::string absent;
+  for (const auto& [name, row] : v.nodes) {
+    if (name == node || !is_member(v.who, row.replica)) continue;
+    if (!is_reached(v, name) || v.drained.contains(name)) {
+      absent += " " + name + (is_reached(v, name) ? " is drained, too." : " cannot be reached from " + v.node + ".");
+    } else if (has(v.who.voters, row.replica)) {
+      ++remaining;
+      if (const auto r = v.reports.find(name); r != v.reports.end() && behind(v, r->second) <= behind_much) ++current;
+    } else {
+      ++joining;
+    }
+  }
+  if (2 * current > voters) return {};
+  if (2 * (remaining + joining) > voters + joining) return {stop_state::pending, "The other replicas have not caught up yet."};
+  return {stop_state::unsafe, "Without " + node + ", " + std::to_string(remaining) + " of " + std::to_string(voters) +
+                                  " voters would remain, which is no majority." + absent};
+}
+
 json show_node(const cluster_view& v, const std::string& name, const node_row& row) {
   json node{{"node", name}, {"address", row.address}, {"role", role_of(v, row.replica)}, {"drained", v.drained.contains(name)}};
+  if (v.drained.contains(name)) node["stop"] = show_verdict(judge_stop(v, name));
   if (const auto l = v.links.find(name); l != v.links.end()) {
     node["link"] = l->second.up ? "UP" : "DOWN";
     node["linkSinceMs"] = l->second.since.count();
@@ -103,6 +150,35 @@ json show(const cluster_view& v) {
           {"applied", v.applied},
           {"problems", problems_of(v)},
           {"nodes", nodes}};
+}
+
+stop_verdict judge_stop(const cluster_view& v, const std::string& node) {
+  if (!v.drained.contains(node)) return not_drained(node);
+  // Whether a drained node keeps a replica is the same for every shard.
+  if (std::ranges::count(replica_placement{0, v.replicas}.among(v.nodes, v.drained), node) == 0)
+    return is_member(v.who, v.nodes.at(node).replica) ? still_moving(v, node) : stop_verdict{};
+  if (!v.who.voters_outgoing.empty()) return {stop_state::pending, "The voters are being changed."};
+  if (auto others = judge_other_voters(v, node); others.state != stop_state::safe) return others;
+  if (const auto leader = leader_of(v); leader.empty() || leader == node) return {stop_state::pending, "No other node leads yet."};
+  return {};
+}
+
+json show_stop(const std::vector<json>& shards, const std::string& node) {
+  const auto severity = [](const json& stop) { return std::ranges::find(stop_state_names, stop.at("state").get<std::string>()); };
+  auto all = show_verdict({});
+  bool is_drained = false;
+  for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+    auto stop = show_verdict(not_drained(node));
+    for (const auto& shown : shards[shard].at("nodes")) {
+      if (shown.at("node") != node || !shown.contains("stop")) continue;
+      stop = shown.at("stop");
+      is_drained = true;
+    }
+    if (severity(stop) > severity(all)) all["state"] = stop.at("state");
+    for (const auto& reason : stop.at("reasons"))
+      all["reasons"].push_back("Shard " + std::to_string(shard) + ": " + reason.get<std::string>());
+  }
+  return is_drained ? all : json();
 }
 
 node_report self_report::make(std::uint64_t applied, const piece_digest& piece, bool has_room) {

@@ -8,6 +8,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cluster/consensus.hpp"
 #include "cluster/host/host_messages.hpp"
@@ -29,6 +30,22 @@ struct cluster_view {
 
 /// Pure. `problems`: sentences, the worst first.
 nlohmann::json show(const cluster_view& v);
+
+/// In the order of their severity: of several shards, the last counts.
+enum class stop_state : std::uint8_t {
+  safe,
+  pending,  ///< the cluster is working towards it
+  unsafe    ///< the shard would lose its majority, and only an operator can change that
+};
+struct stop_verdict {
+  stop_state state = stop_state::safe;
+  std::string reason = {};  ///< a sentence; empty where it is safe
+};
+
+/// Pure. Whether this shard can do without `node`, which is one of `v.nodes`. Other drained nodes count as stopped.
+stop_verdict judge_stop(const cluster_view& v, const std::string& node);
+/// Pure. The field `stop` of a node for all shards, from show() of each. Null: no shard has drained it.
+nlohmann::json show_stop(const std::vector<nlohmann::json>& shards, const std::string& node);
 
 /// Looks at this process and its disk. One thread.
 class self_report {

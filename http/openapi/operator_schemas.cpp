@@ -130,11 +130,13 @@ void add_call_schemas(json& all) {
 
 void add_cluster_schemas(json& all) {
   const auto role = one_of({"leader", "follower", "learner", "removed", "none"});
+  const auto stop = object({{"state", one_of({"safe", "pending", "unsafe"})}, {"reasons", list_of(text)}});
   all["clusterNode"] = object({{{"node", "address"}, text}, {"role", role}, {"drained", yes_or_no}},
                               {{"link", up},
                                {{"linkSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
                                {{"lastError", "version"}, text},
                                {"load", decimal},
+                               {"stop", described(stop, "Whether a drained node can be stopped.")},
                                {{"leads", "replicas"}, list_of(number)}});
   const std::vector<members> of_each = {{"status", up},
                                         {{"cluster", "node", "leader"}, text},

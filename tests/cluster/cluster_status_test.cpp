@@ -101,4 +101,47 @@ TEST_CASE("it names who is far behind, has a full disk or another version, or le
   }
 }
 
+TEST_CASE("drain: a node that keeps its replica can be stopped once a current majority leads without it") {
+  auto v = three_nodes();
+  CHECK(judge_stop(v, "n3").state == stop_state::pending);
+  v.drained = {"n3"};
+  v.replicas = GENERATE(0U, 3U);
+  CHECK(judge_stop(v, "n3").state == stop_state::safe);
+  SECTION("it leads") { v.agreement.leader = 3; }
+  SECTION("nobody leads") { v.agreement.leader = 0; }
+  SECTION("the others are behind") { v.agreement.committed = 20'000; }
+  SECTION("another is silent") { v.reports.erase("n2"); }
+  SECTION("another has no vote yet") { v.who = {{2, 3}, {1}}; }
+  SECTION("the voters change") { v.who.voters_outgoing = {2, 3}; }
+  CHECK(judge_stop(v, "n3").state == stop_state::pending);
+}
+
+TEST_CASE("drain: a node that the majority needs cannot be stopped") {
+  auto v = three_nodes();
+  v.drained = {"n1", "n3"};
+  CHECK(judge_stop(v, "n1").reason == "Without n1, 1 of 3 voters would remain, which is no majority. n3 is drained, too.");
+  v.drained = {"n1"};
+  v.links["n3"].up = false;
+  CHECK(judge_stop(v, "n1").state == stop_state::unsafe);
+  CHECK(judge_stop(v, "n1").reason.ends_with("n3 cannot be reached from n1."));
+}
+
+TEST_CASE("drain: a node whose replicas move can be stopped once the last one has moved") {
+  auto v = three_nodes();
+  v.replicas = 3;
+  v.nodes["n4"] = {4, ""};
+  v.links["n4"].up = true;
+  const auto before = show(v);
+  v.drained = {"n3"};
+  v.who.learners = {4};
+  const auto moving = show(v);
+  v.who = {{1, 2, 4}};
+  const auto moved = show(v);
+  CHECK(show_stop({before, before}, "n3").is_null());
+  CHECK(show_stop({moved, before}, "n3").at("state") == "pending");
+  CHECK(show_stop({moved, moving, moved}, "n3") ==
+        nlohmann::json{{"state", "pending"}, {"reasons", {"Shard 1: The replica on n3 has not moved yet. n4 is receiving a copy."}}});
+  CHECK(show_stop({moved, moved}, "n3").at("state") == "safe");
+}
+
 }  // namespace crema::cluster::cluster_status_test

@@ -146,6 +146,7 @@ def test_replicas_move_while_orders_go_on(make_cluster):
             cluster.wait_for_members(FIVE, 60)
             have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
             operate(n1, "drain", "n2")
+            assert [m["replicas"] for m in wait_until(lambda: cluster.status(n1))["nodes"] if m["node"] == "n2"] == [[]]
             have({0, 2, 3}, set(), {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
             operate(n1, "add", "n2")
             have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
