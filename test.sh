@@ -46,12 +46,12 @@ fi
 # what C libraries allocate.
 if [[ -n $soak ]]; then
   sanitizers=(asan)
-  asan_tests=(storage)
+  asan_tests=(storage cluster:threads)
   chosen=(-R "$soaks|^(asan|fuzz)$")
 else
   sanitizers=(asan tsan)
   asan_tests=(http:server outbound cluster:links)
-  tsan_tests=(actors:threads http:server cluster:links)
+  tsan_tests=(actors:threads http:server cluster:links cluster:threads)
   chosen=(-R "$rest|^(asan|tsan)$" -E "$soaks")
   say "The rest: some 25 minutes on two processors"
   "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile

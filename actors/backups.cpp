@@ -2,12 +2,10 @@
 
 #include "core/ports/query_port.hpp"
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
 
 namespace crema::actors {
@@ -27,15 +25,14 @@ rejection refusal_of(const storage::storage_error& e) {
 
 }  // namespace
 
+backups::backups(const storage::store& of)
+    : backups(of, {[](auto task) { return std::async(std::launch::async, std::move(task)); }, [](const auto& task) { task.wait(); }}) {}
+
 void backups::start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(under_way_, [](auto& b) {
-    if (!*b.over) return false;
-    b.thread.join();
-    return true;
-  });
-  const auto over = std::make_shared<std::atomic<bool>>(false);
-  std::thread copying([this, wanted, over, tell = std::move(done)] {
+  std::erase_if(under_way_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
+  under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
+    const auto tell = std::exchange(done, nullptr);  // the task is kept for longer than what this holds should be
     try {
       if (wanted.incremental)
         of_.update_copy(wanted.directory, stop_.get_token());
@@ -45,16 +42,15 @@ void backups::start(const backup_request& wanted, std::function<void(std::option
     } catch (const storage::storage_error& e) { tell(refusal_of(e)); } catch (const query_refused& e) {
       tell(e.why());
     } catch (const std::exception& e) { tell(rejection::invalid("directory", e.what())); }
-    *over = true;
-  });
-  under_way_.push_back({std::move(copying), over});
+  }));
 }
 
 void backups::end() {
   cancel();
-  const std::lock_guard lock(mutex_);
-  for (auto& b : under_way_) b.thread.join();
-  under_way_.clear();
+  std::unique_lock lock(mutex_);
+  const auto all = std::exchange(under_way_, {});
+  lock.unlock();
+  for (const auto& b : all) threads_.join(b);
 }
 
 }  // namespace crema::actors

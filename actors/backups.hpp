@@ -1,12 +1,10 @@
 #pragma once
 
-#include <atomic>
 #include <functional>
-#include <memory>
+#include <future>
 #include <mutex>
 #include <optional>
 #include <stop_token>
-#include <thread>
 #include <vector>
 
 #include "core/ports/node_operations.hpp"
@@ -17,7 +15,13 @@ namespace crema::actors {
 /// Copies of a running store that are being made, each on a thread of its own.
 class backups {
  public:
-  explicit backups(const storage::store& of) : of_(of) {}
+  /// A simulation has its own.
+  struct threads {
+    std::function<std::shared_future<void>(std::function<void()>)> spawn;
+    std::function<void(const std::shared_future<void>&)> join;
+  };
+  explicit backups(const storage::store& of);
+  backups(const storage::store& of, threads on) : of_(of), threads_(std::move(on)) {}
   ~backups() { end(); }
 
   /// `done` is called once, on any thread.
@@ -29,13 +33,10 @@ class backups {
 
  private:
   const storage::store& of_;
+  const threads threads_;
   std::stop_source stop_;
   std::mutex mutex_;
-  struct backup {
-    std::thread thread;
-    std::shared_ptr<std::atomic<bool>> over;
-  };
-  std::vector<backup> under_way_;  // and some that are over
+  std::vector<std::shared_future<void>> under_way_;  // and some that are over
 };
 
 }  // namespace crema::actors

@@ -1,6 +1,6 @@
 # The test kit. `testkit` is all of it; `testkit_rules` is what a test of pure rules needs.
 crema_library(testkit/rules LINKS core)
-crema_library(testkit LINKS testkit_rules actors http storage cluster cluster_door cluster_host config payments PRIVATE_LINKS xxhash::xxhash)
+crema_library(testkit LINKS testkit_rules actors http storage cluster_member config payments PRIVATE_LINKS xxhash::xxhash)
 
 # The disk that can fail is compiled apart, for tests of storage. As objects, its file calls come before the C library's.
 file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)

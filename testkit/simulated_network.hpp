@@ -21,7 +21,7 @@ class simulated_network {
     std::string payload;
     std::filesystem::path state = {};  ///< came before it, if no later one has taken its place
     std::uint64_t snapshot = 0;
-    std::uint8_t channel = 0;  ///< the nodes' business
+    std::uint32_t channel = 0;  ///< the nodes' business
   };
 
   explicit simulated_network(chance& random) : random_(random) {}

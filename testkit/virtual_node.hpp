@@ -89,10 +89,14 @@ class virtual_node {
     parts.homes = homes;
     parts.read = read;
     parts.on_failure = [this](const std::string& why) { failed_with = why; };
-    parts.by_hand = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
-    if (settings_.faults_enabled) put_faults_before_the_disk(parts);
-    node_ = std::make_unique<actors::node>(parts, settings_);
-    node_->start();
+    start_with(std::move(parts));
+  }
+  /// As a cluster's leader does: with parts and settings of its own.
+  void start_on(std::shared_ptr<storage::store> disk, actors::node_dependencies parts, actors::runtime_settings settings) {
+    disk_ = std::move(disk);
+    settings_ = std::move(settings);
+    parts.store = disk_.get();
+    start_with(std::move(parts));
   }
   /// What was not committed did not happen.
   void stop() {
@@ -169,6 +173,12 @@ class virtual_node {
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
 
  private:
+  void start_with(actors::node_dependencies parts) {
+    parts.by_hand = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
+    if (settings_.faults_enabled) put_faults_before_the_disk(parts);
+    node_ = std::make_unique<actors::node>(parts, settings_);
+    node_->start();
+  }
   // Anew for each life of the node, as a process does.
   void put_faults_before_the_disk(actors::node_dependencies& parts) {
     const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });

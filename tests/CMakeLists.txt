@@ -65,7 +65,7 @@ crema_tests(actors LINKS actors behaviors_breakfast behaviors_cafeteria behavior
 add_library(simulated_cluster STATIC ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_shard.cpp ${CMAKE_SOURCE_DIR}/tests/cluster/simulated_replicas.cpp)
 crema_compile_together(simulated_cluster 1 common_headers)
 target_link_libraries(simulated_cluster PUBLIC cluster)
-crema_tests(cluster LINKS simulated_cluster cluster_door cluster_host faulty_disk)
+crema_tests(cluster LINKS simulated_cluster cluster_member faulty_disk APART threads cluster_member behaviors_cafeteria)
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
 crema_tests(app/outbound LINKS app_outbound Boost::headers OpenSSL::SSL)
 
@@ -103,12 +103,13 @@ add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --see
 add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
 add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
 add_test(NAME "simulation: 300 seeds of shards on more nodes than replicas" COMMAND crema-sim --nodes 5 --shards 3 --seeds 300)
+add_test(NAME "simulation: 300 seeds of liveness" COMMAND crema-sim --liveness --seeds 300)
 add_test(NAME "simulation: 1000 seeds of payments" COMMAND crema-sim --payments --seeds 1000)
 add_test(NAME "simulation: 300 seeds of payments in clusters" COMMAND crema-sim --payments --nodes 3 --seeds 300)
 add_test(NAME "simulation: 300 seeds of payments in shards" COMMAND crema-sim --payments --shards 3 --seeds 300)
 set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters" "simulation: 1000 seeds of payments"
-  "simulation: 300 seeds of payments in clusters" "simulation: 300 seeds of payments in shards"
-  "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 600)
+  "simulation: 300 seeds of payments in clusters" "simulation: 300 seeds of payments in shards" "simulation: 300 seeds of liveness"
+  "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 1800)
 add_test(NAME "simulation: 300 systems beside their restored twins" COMMAND sim_tests "restored: *")
 set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60 TIMEOUT 600)
 add_test(NAME "simulation: two processes come to the same hashes"

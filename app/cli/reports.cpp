@@ -294,7 +294,7 @@ void print_cluster(std::ostream& out, const json& document) {
   for (const auto& p : array_at(document, "problems"))
     if (p.is_string()) out << one_line(p.get<std::string>(), long_text) << '\n';
   const auto leader = text_at(document, "leader");
-  if (!leader.empty()) {
+  if (!leader.empty() || document.contains("shards")) {
     out << "Cluster " << one_line(text_at(document, "cluster"));
     if (!document.contains("shards")) out << ", led by " << one_line(leader) << " in term " << number_at(document, "term");
     out << '\n';

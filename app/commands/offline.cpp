@@ -6,11 +6,12 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "app/commands/clustered_system.hpp"
 #include "app/commands/recovery.hpp"
+#include "app/commands/served_system.hpp"
 #include "base/process/process.hpp"
 #include "base/text/program_name.hpp"
 #include "cluster/links/development_certificates.hpp"
+#include "cluster/member/member.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "http/identity/audit_log.hpp"
@@ -130,7 +131,7 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
   if (const auto pages = storage::look_at_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
   auto store_options = to_read(options.settings);
   store_options.state.must_exist = true;
-  if (const auto replica = cluster::read_replica(replica_parts_of(directory, store_options))) {
+  if (const auto replica = cluster::read_replica(cluster::replica_parts_of(directory, store_options))) {
     if (options.repair || options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
@@ -223,7 +224,7 @@ int recover(const system_catalog& systems, const config::values& settings, bool 
   }
   const storage::shard_set all(directory);
   for (std::size_t s = 0; const auto& shard : all_shards_in(directory)) {
-    if (const auto replica = cluster::read_replica(replica_parts_of(shard, to_read(settings)))) all.check(s, *replica->read());
+    if (const auto replica = cluster::read_replica(cluster::replica_parts_of(shard, to_read(settings)))) all.check(s, *replica->read());
     ++s;
   }
   auto store = store_options_of(settings);

@@ -16,17 +16,19 @@
 #include "actors/node.hpp"
 #include "actors/stored_feed.hpp"
 #include "app/cli/cli.hpp"
-#include "app/commands/clustered_system.hpp"
 #include "app/outbound/notifications.hpp"
 #include "app/outbound/postgresql_copy.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
+#include "cluster/member/member.hpp"
+#include "cluster/member/system_environment.hpp"
 #include "config/text_formats.hpp"
 #include "core/permissions.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::commands {
 
@@ -200,8 +202,15 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
   node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
   if (s.store) return std::make_unique<single_node>(node, runtime);
   const auto store = store_options_of(settings, s.system.name, must_exist);
-  return make_cluster_member(
-      {settings.cluster, directory, store, runtime, node, [&settings] { return disk_faults_of(settings); }, make_copy});
+  const auto start_actors = [&settings](std::shared_ptr<storage::store> state, actors::node_dependencies parts, const auto& of_shard) {
+    if (const auto plan = disk_faults_of(settings)) {
+      state = storage::make_faulty_store(std::move(state), plan);
+      parts.advise_store = [plan](storage::commit_adviser ask) { plan->advise(std::move(ask)); };
+    }
+    return cluster::start_actor_threads(std::move(state), std::move(parts), of_shard);
+  };
+  return cluster::make_member({cluster::make_system_environment(), settings.cluster, directory, store, runtime, node, CREMA_VERSION,
+                               storage::declaration_digest(s.system), start_actors, make_copy});
 }
 
 // What is in doubt is checked before it is served.

@@ -21,8 +21,7 @@
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/trace.hpp"
 #include "config/settings.hpp"
-#include "core/ports/feed_source.hpp"
-#include "core/ports/front_door.hpp"
+#include "core/ports/deployment.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 
@@ -33,19 +32,6 @@ struct shared_parts {
   const actors::clock& time;
   telemetry::metrics& metrics;
   std::shared_ptr<outbound::client> client;  ///< for what is posted; absent where nothing is
-};
-
-/// What runs a system in this process: a single node, or a member of a cluster with one shard or with several.
-class deployment {
- public:
-  virtual ~deployment() = default;
-  virtual front_door& door() noexcept = 0;
-  virtual std::vector<feed_source*> feeds() = 0;  ///< by shard
-  virtual void start() = 0;
-  virtual void stop() = 0;
-  virtual void cancel_backups() = 0;
-  /// Of the links to other nodes. Throws std::invalid_argument, and the old ones stay.
-  virtual void reload_certificates() {}
 };
 
 struct served_system {

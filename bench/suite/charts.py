@@ -67,7 +67,7 @@ def draw_in_flight(row, file):
 def draw_scale(row, file):
     figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE)
     for axes, what in zip(panels, ("orders", "reads")):
-        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ")]
+        found = [m for m in row["metrics"] if m["name"].startswith(f"{what} of ") and m["name"].endswith("one alone")]
         measured = [(1, 1), *((int(m["name"].split()[2]), m["median"]) for m in found)]
         panel(axes, what.capitalize(), "nodes", "times one node alone", {"measured": measured, "goal": [(1, 1), *row["detail"][what]]})
     save(figure, file)

@@ -47,7 +47,8 @@ std::shared_ptr<shard_door> clustered_door::leader_here() const {
 bool clustered_door::ready() const noexcept {
   if (!parts_.host.takes_requests()) return false;
   const auto leader = desk_->leader();
-  return leader.here ? leader.here->ready() : !leader.node.empty() || desk_->has_just_lost_leader();
+  return leader.here ? leader.here->ready()
+                     : !leader.node.empty() || (desk_->has_had_leader() && parts_.host.knows_leader()) || desk_->has_just_lost_leader();
 }
 
 bool clustered_door::live() const noexcept {

@@ -32,7 +32,7 @@
 
 namespace crema::cluster {
 
-/// The node's part in the shard, as its door needs it: shard_host, or a node of the simulation.
+/// The node's part in the shard, as its door needs it: shard_host.
 class door_host {
  public:
   virtual ~door_host() = default;
@@ -41,6 +41,8 @@ class door_host {
   virtual std::vector<std::string> reachable() const = 0;
   /// It has a copy or needs none, and is not drained.
   virtual bool takes_requests() const = 0;
+  /// Also while that hands over, or starts its actors.
+  virtual bool knows_leader() const = 0;
   /// Calls `go` once the state here has everything that was acknowledged before this call; or says why it cannot. Perhaps at once.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) = 0;
   /// For how long the state here may lack what others were told, at the most.

@@ -36,9 +36,19 @@ leadership command_desk::leader() const {
   return leader_;
 }
 
+bool command_desk::has_had_leader() const {
+  const std::lock_guard lock(mutex_);
+  return lost_leader_ms_.has_value();
+}
+
 bool command_desk::has_just_lost_leader() const {
   const std::lock_guard lock(mutex_);
   return lost_leader_ms_ && time_.steady_ms() - *lost_leader_ms_ < next_leader_within_ms;
+}
+
+bool command_desk::has_commands_here() const {
+  const std::lock_guard lock(mutex_);
+  return !waiting_.numbers_if([](const waiting& w) { return w.is_here && !w.request.idempotency; }).empty();
 }
 
 void command_desk::ask(command_request request, answer_handler on_answer) {

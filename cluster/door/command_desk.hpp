@@ -50,8 +50,11 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   /// Commands that wait go there.
   void set_leader(leadership now);
   leadership leader() const;
+  bool has_had_leader() const;
   /// No longer ago than a hand-over or an election takes.
   bool has_just_lost_leader() const;
+  /// The node in this process works on a command that has no key, and so cannot be sent to the next leader.
+  bool has_commands_here() const;
   /// The node that led here is gone, and with it whatever it did not answer.
   void node_ended();
   /// From the desk of another node. Throws decode_error.

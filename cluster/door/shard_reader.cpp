@@ -2,19 +2,17 @@
 #include "cluster/door/shard_reader.hpp"
 
 #include <algorithm>
-#include <condition_variable>
+#include <array>
 #include <deque>
 #include <fstream>
 #include <future>
 #include <map>
 #include <mutex>
 #include <stop_token>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "actors/stored_queries.hpp"
-#include "base/process/wake_batch.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
@@ -96,10 +94,12 @@ class shard_server {
   explicit shard_server(const shard_reader::parts& p)
       : replica_(p.replica),
         time_(p.time),
+        env_(*p.env),
         name_(p.seed),
         queries_(replica_.system, replica_.state, p.sort_rows_max),
         directory_(p.directory) {
     std::filesystem::remove_all(directory_);  // of an earlier life
+    for (auto& worker : workers_) worker = env_.make_loop(blocking::yes, [this] { return work(); });
   }
 
   /// Throws decode_error. What it refuses as `stopped` is to be asked again, of the node that has a replica then.
@@ -128,20 +128,18 @@ class shard_server {
         continue;
       copy.asked_ms = time_.steady_ms();
       work_.emplace_back([this, backup = backup] { remove_copy(backup); });
-      changed_.notify_one();
+      workers_.front()->wake();
     }
   }
 
   /// Afterwards its threads answer nothing.
   void stop() {
-    std::unique_lock lock(mutex_);
     stop_.request_stop();
-    auto threads = std::move(threads_);
+    for (const auto& worker : workers_) worker->stop();
+    std::unique_lock lock(mutex_);
+    const auto copies = std::exchange(copies_, {});
     lock.unlock();
-    changed_.notify_all();
-    for (auto& t : threads) t.join();
-    lock.lock();
-    copies_.clear();  // waits for those that are being made
+    for (const auto& [backup, copy] : copies) env_.wait(copy.made, environment::no_limit);
   }
 
  private:
@@ -207,13 +205,13 @@ class shard_server {
     auto& copy = copies_[backup];
     copy.asked_ms = time_.steady_ms();
     if (!copy.made.valid())
-      copy.made = std::async(std::launch::async, [this, directory] {
+      copy.made = env_.spawn([this, directory] {
         replica_.state.copy_to(directory, stop_.get_token());
         if (!replica_.is_there()) throw query_refused(has_no_replica());
       });
     const auto made = copy.made;
     lock.unlock();
-    if (made.wait_for(await_copy_for) != std::future_status::ready) return {};
+    if (!env_.wait(made, await_copy_for)) return {};
     made.get();
     std::string out;
     wire::put_fixed64(out, name_);
@@ -249,25 +247,23 @@ class shard_server {
   void post(std::function<void()> work) {
     const std::lock_guard lock(mutex_);
     if (stop_.stop_requested()) return;
-    while (threads_.size() < server_threads) threads_.emplace_back([this] { this->work(); });
     work_.push_back(std::move(work));
-    changed_.notify_one();
+    for (const auto& worker : workers_) worker->wake();
   }
 
-  void work() {
-    for (;;) {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stop_.stop_requested() || !work_.empty(); });
-      if (stop_.stop_requested()) return;
-      const auto next = std::move(work_.front());
-      work_.pop_front();
-      lock.unlock();
-      next();
-    }
+  instant work() {
+    std::unique_lock lock(mutex_);
+    if (work_.empty()) return event_loop::when_woken;
+    const auto next = std::move(work_.front());
+    work_.pop_front();
+    lock.unlock();
+    next();
+    return env_.now();
   }
 
   const local_replica& replica_;
   const actors::clock& time_;
+  environment& env_;
   const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
   const actors::stored_queries queries_;
   const std::filesystem::path directory_;
@@ -277,11 +273,10 @@ class shard_server {
     std::int64_t asked_ms = 0;
   };
   std::mutex mutex_;  // all below
-  std::condition_variable changed_;
   std::stop_source stop_;
   std::map<std::uint64_t, lent_copy> copies_;  // by the number of their backup
   std::deque<std::function<void()>> work_;
-  std::vector<std::thread> threads_;
+  std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
 
 // Brings questions to a node that has a replica, and their answers back. They change nothing, and so may be sent again.
@@ -314,13 +309,9 @@ class shard_calls {
 
   /// Waits for the answer. Throws query_refused.
   std::string call(std::string asked) {
-    const auto promised = std::make_shared<std::promise<result<std::string>>>();
-    auto coming = promised->get_future();
-    call(std::move(asked), [promised](result<std::string> answer) { promised->set_value(std::move(answer)); });
-    process::wake_batch::flush();
     const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
-    if (coming.wait_for(wait_max) != std::future_status::ready) throw query_refused(no_replica_answers());
-    auto answer = coming.get();
+    const auto ask = [&](reply done) { call(std::move(asked), std::move(done)); };
+    auto answer = wait_for_value<result<std::string>>(*parts_.env, wait_max, ask).value_or(no_replica_answers());
     if (!answer) throw query_refused(answer.why());
     return std::move(*answer);
   }

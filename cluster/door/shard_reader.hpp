@@ -18,6 +18,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "cluster/door/forwarded.hpp"
+#include "cluster/environment.hpp"
 #include "core/codec.hpp"
 #include "storage/store.hpp"
 
@@ -40,6 +41,7 @@ class shard_reader final : public storage::store {
   struct parts {
     local_replica replica;
     const actors::clock& time;
+    std::shared_ptr<environment> env;
     std::uint64_t seed = 0;                                                  ///< random
     std::string node;                                                        ///< this one
     std::function<std::string()> leader;                                     ///< empty: none is known

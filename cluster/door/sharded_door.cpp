@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -54,16 +55,37 @@ std::vector<stored_row> first_of_both(std::vector<stored_row> a, std::vector<sto
 // A node that has replicas of several shards is what it is in the one where it does most.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
 
+// Shards without a leader come first. What is wrong with the nodes, all shards say alike.
+std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
+  std::vector<std::string> all;
+  for (const auto& shard : shards)
+    if (shard.at("leader") == "") all.push_back(shard.at("problems").at(0));
+  for (const auto& shard : shards)
+    for (const auto& problem : shard.at("problems"))
+      if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
+  return all;
+}
+
+// Of a shard without a leader, this node may know nothing, or what is old.
+nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
+  std::map<std::string, nlohmann::json> by_name;
+  for (const bool has_leader : {true, false})
+    for (const auto& shard : shards)
+      for (const auto& node : shard.at("nodes"))
+        if ((shard.at("leader") != "") == has_leader)
+          by_name.try_emplace(node.at("node"), node).first->second.insert(node.begin(), node.end());
+  auto all = nlohmann::json::array();
+  for (auto& [name, node] : by_name) all.push_back(std::move(node));
+  return all;
+}
+
 }  // namespace
 
 nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
   auto all = shards.front();
-  auto& problems = all["problems"];
-  for (const auto& shard : shards) {
-    if (shard.at("leader").get<std::string>().empty()) all.update({{"status", "DOWN"}, {"leader", ""}});
-    for (const auto& problem : shard.at("problems"))
-      if (std::find(problems.begin(), problems.end(), problem) == problems.end()) problems.push_back(problem);
-  }
+  if (std::ranges::any_of(shards, [](const auto& s) { return s.at("leader") == ""; })) all.update({{"status", "DOWN"}, {"leader", ""}});
+  all["problems"] = problems_of_shards(shards);
+  all["nodes"] = nodes_of_shards(shards);
   for (auto& node : all["nodes"]) {
     auto leads = nlohmann::json::array();
     auto replicas = nlohmann::json::array();
@@ -249,7 +271,7 @@ std::unique_ptr<subscription> sharded_door::subscribe(std::function<void()> wake
 }
 
 bool sharded_door::ready() const noexcept {
-  return !is_starting() && std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->ready(); });
+  return !is_starting() && parts_.has_joined() && std::ranges::any_of(shards_, &shard_door::ready);
 }
 
 bool sharded_door::live() const noexcept {

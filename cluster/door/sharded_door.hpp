@@ -32,6 +32,7 @@ class sharded_door final : public front_door {
     bool learns_homes = false;  ///< it refuses requests until `homes` has learnt; else only while a shard is elsewhere
     /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
     std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};
+    std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
   };
   explicit sharded_door(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "base/process/process.hpp"
 #include "cluster/host/membership.hpp"
 
 namespace crema::cluster {
@@ -33,7 +31,7 @@ const char* role_of(const cluster_view& v, replica_id id) {
 
 bool is_reached(const cluster_view& v, const std::string& node) {
   const auto link = v.links.find(node);
-  return node == v.node || (link != v.links.end() && link->second.up);
+  return node == v.node || v.relays.contains(node) || (link != v.links.end() && link->second.up);
 }
 
 std::uint64_t behind(const cluster_view& v, const node_report& r) {
@@ -102,20 +100,45 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
   return node;
 }
 
+std::string in_shard(const cluster_view& v) { return v.shard ? " in shard " + std::to_string(*v.shard) : ""; }
+
 // A majority of the voters has to be reached; with one less there is none.
 void judge_majority(const cluster_view& v, std::vector<std::string>& problems) {
-  const auto voters = v.who.voters.size();
-  const auto reached = std::count_if(v.nodes.begin(), v.nodes.end(),
-                                     [&](const auto& n) { return has(v.who.voters, n.second.replica) && is_reached(v, n.first); });
-  if (leader_of(v).empty())
-    problems.push_back("No node leads: a majority of them cannot be reached from " + v.node + ". Requests wait, and fail in the end.");
-  else if (voters > 2 && static_cast<std::size_t>(reached) == voters / 2 + 1 && static_cast<std::size_t>(reached) < voters)
-    problems.emplace_back("If one more node is lost, nothing can be changed until it is back.");
+  const auto voters = std::ssize(v.who.voters);
+  const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
+  if (leader_of(v).empty()) {
+    const auto evidence = voters == 0 ? " has not heard of one since its start"
+                                      : " reaches " + std::to_string(reached) + " of the " + std::to_string(voters) + " voters";
+    problems.push_back((v.shard ? "Shard " + std::to_string(*v.shard) + " has no leader: " : "No node leads: ") + v.node + evidence + ". " +
+                       (v.shard ? "Its requests" : "Requests") + " wait for one, up to their deadline.");
+  } else if (voters > 2 && reached == voters / 2 + 1) {
+    problems.push_back(v.shard && v.replicas != 0
+                           ? "If shard " + std::to_string(*v.shard) + " loses one more replica, it stops until that is back."
+                           : "If one more node is lost, nothing can be changed until it is back.");
+  }
+}
+
+// Those between two nodes that both run. One that has just started may not have been dialled yet.
+void judge_links(const cluster_view& v, std::vector<std::string>& problems) {
+  constexpr std::uint64_t dialled_within_ms = 3000;
+  const auto is_settled = [&](const auto& r) { return v.nodes.contains(r.first) && r.second.up_ms >= dialled_within_ms; };
+  for (const auto& from : v.reports)
+    for (const auto& to : v.reports) {
+      if (from.first == to.first || !is_settled(from) || !is_settled(to) || !is_reached(v, to.first)) continue;
+      if (from.second.reaches.contains(to.first)) continue;
+      if (to.second.reaches.contains(from.first))
+        problems.push_back("The link from " + from.first + " to " + to.first + " is down.");
+      else if (from.first < to.first)
+        problems.push_back("The link between " + from.first + " and " + to.first + " is down.");
+    }
 }
 
 std::vector<std::string> problems_of(const cluster_view& v) {
   std::vector<std::string> problems;
   judge_majority(v, problems);
+  if (v.has_diverged)
+    problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority of them has the same. Restore a backup.");
+  judge_links(v, problems);
   std::set<std::string> versions;
   for (const auto& [name, row] : v.nodes) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");
@@ -123,7 +146,7 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     if (r == v.reports.end()) continue;
     versions.insert(r->second.version);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
-      problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind, and catches up.");
+      problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and catches up.");
     if (!r->second.has_room)
       problems.push_back(name + " has no room for changes on its disk, and leads only where no other node can. Make room on it.");
     else if (r->second.disk_free_bytes < disk_free_few)
@@ -179,23 +202,6 @@ json show_stop(const std::vector<json>& shards, const std::string& node) {
       all["reasons"].push_back("Shard " + std::to_string(shard) + ": " + reason.get<std::string>());
   }
   return is_drained ? all : json();
-}
-
-node_report self_report::make(std::uint64_t applied, const piece_digest& piece, bool has_room) {
-  const auto now = steady::now();
-  const auto used = std::clock();
-  const std::chrono::duration<double> passed = now - std::exchange(looked_, now);
-  const auto busy = static_cast<double>(used - std::exchange(used_, used)) / CLOCKS_PER_SEC;
-  const auto share = busy / (std::max(passed.count(), 0.001) * process::available_cores());
-  std::error_code ignored;  // then the disk's own errors say more
-  const auto disk = std::filesystem::space(directory_, ignored);
-  return {version_,
-          static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now - began_).count()),
-          static_cast<std::uint64_t>(std::clamp(share, 0.0, 1.0) * 1000),
-          ignored ? 0 : disk.available,
-          applied,
-          piece,
-          has_room};
 }
 
 }  // namespace crema::cluster

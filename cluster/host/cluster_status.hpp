@@ -1,11 +1,9 @@
-// The cluster as one node knows it, for people and programs: `/actuator/cluster`. And what this node reports of itself for it.
+// The cluster as one node knows it, for people and programs: `/actuator/cluster`.
 #pragma once
 
-#include <chrono>
-#include <ctime>
-#include <filesystem>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -17,7 +15,8 @@
 namespace crema::cluster {
 
 struct cluster_view {
-  std::string cluster, node;  ///< of the node that looks
+  std::string cluster, node;      ///< of the node that looks
+  std::optional<shard_id> shard;  ///< nothing: it is the only one
   consensus_status agreement;
   std::uint64_t applied = 0;  ///< how far the state here has come
   members who;
@@ -26,6 +25,13 @@ struct cluster_view {
   std::set<std::string> drained;
   std::map<std::string, node_report> reports;  ///< the latest of each; none of a node that was not heard of lately
   std::map<std::string, link_state> links;
+  std::map<std::string, std::string> relays;  ///< from a node whose link is down to the one through which it is reached
+  bool has_diverged = false;                  ///< digests differ without a majority. Only the leader knows
+
+  bool is_voter(const std::string& name) const {
+    const auto known = nodes.find(name);
+    return known != nodes.end() && has(who.voters, known->second.replica);
+  }
 };
 
 /// Pure. `problems`: sentences, the worst first.
@@ -46,20 +52,5 @@ struct stop_verdict {
 stop_verdict judge_stop(const cluster_view& v, const std::string& node);
 /// Pure. The field `stop` of a node for all shards, from show() of each. Null: no shard has drained it.
 nlohmann::json show_stop(const std::vector<nlohmann::json>& shards, const std::string& node);
-
-/// Looks at this process and its disk. One thread.
-class self_report {
- public:
-  self_report(std::string version, std::filesystem::path directory) : version_(std::move(version)), directory_(std::move(directory)) {}
-  node_report make(std::uint64_t applied, const piece_digest& piece, bool has_room);
-
- private:
-  using steady = std::chrono::steady_clock;
-  const std::string version_;
-  const std::filesystem::path directory_;
-  const steady::time_point began_ = steady::now();
-  steady::time_point looked_ = began_;
-  std::clock_t used_ = std::clock();
-};
 
 }  // namespace crema::cluster

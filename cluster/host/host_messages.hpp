@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/telemetry/log.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
 #include "cluster/host/state_comparison.hpp"
@@ -26,8 +27,15 @@ enum host_channel : std::uint32_t {
   shard_message_channel,
   read_channel,
   news_channel,
-  reader_channel
+  reader_channel,
+  relay_channel,
+  probe_channel,
+  probe_answer_channel
 };
+
+inline void log_undecodable(const std::string& node, const decode_error& e) {
+  telemetry::log(telemetry::level::warn, "a message of another node cannot be understood", {{"node", node}, {"why", e.what()}});
+}
 
 /// Which replica a node has, and where it is. Also a row of the state, so that every replica knows it (membership.hpp).
 struct node_row {
@@ -85,15 +93,16 @@ struct node_report {
   std::uint64_t up_ms = 0;          ///< since its process began
   std::uint64_t load_permille = 0;  ///< of all its processors' time
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t applied = 0;      ///< how far its state has come
-  piece_digest piece;             ///< the latest one
-  bool has_room = true;           ///< for changes
-  std::uint64_t declaration = 0;  ///< storage::declaration_digest(); 0: the node is about to stop
+  std::uint64_t applied = 0;           ///< how far its state has come
+  piece_digest piece;                  ///< the latest one
+  bool has_room = true;                ///< for changes
+  std::uint64_t declaration = 0;       ///< storage::declaration_digest(); 0: the node is about to stop
+  std::set<std::string> reaches = {};  ///< the nodes to which its link is up
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
   io.fixed64(r.piece.digest);
-  io(r.has_room, r.declaration);
+  io(r.has_room, r.declaration, r.reaches);
 }
 
 /// A leader to the nodes that have no replica of its shard: what they would know by one.
@@ -124,6 +133,34 @@ void layout(auto& io, is<shard_news> auto& n) {
   io.fixed64(n.who.learners);
   layout_nodes(io, n);
   io(n.replicas);
+}
+
+/// A leader to a node that might take over.
+struct lead_probe {
+  std::uint64_t term = 0, number = 0;
+  std::uint64_t applied = 0;  ///< the receiver accepts once its state has come so far
+};
+void layout(auto& io, is<lead_probe> auto& p) { io(p.term, p.number, p.applied); }
+
+struct probe_answer {
+  replica_id from = 0;
+  std::uint64_t term = 0, probe = 0;
+  bool accepts = false;
+};
+void layout(auto& io, is<probe_answer> auto& a) {
+  io.fixed64(a.from);
+  io(a.term, a.probe, a.accepts);
+}
+
+/// Any message, on its way through a third node.
+struct relayed_message {
+  std::string from, to;
+  std::uint32_t channel = 0;
+  std::string_view payload;
+};
+void layout(auto& io, is<relayed_message> auto& m) {
+  io(m.from, m.to, m.channel);
+  io.rest(m.payload);
 }
 
 /// A message of Raft's, with its sender: a replica that begins knows nobody.

@@ -201,7 +201,7 @@ void membership::add_or_promote(replica& leader, const announcement& a, const no
   if (has(who.voters, id)) return;
   const auto known = rows.find(a.name);
   const auto old = known != rows.end() && known->second.replica != id ? known->second.replica : 0;
-  const bool caught_up = has(who.learners, id) && a.applied + caught_up_within >= leader.applied();
+  const bool caught_up = has(who.learners, id) && a.applied != 0 && a.applied + caught_up_within >= leader.applied();
   const auto voters = without(who.voters, old), learners = without(who.learners, old);
   const bool asked = caught_up ? leader.agreement().change_members(with(voters, id), without(learners, id))
                                : !has(who.learners, id) && leader.agreement().change_members(voters, with(learners, id));
@@ -260,16 +260,6 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   if (without_room_.contains(name))
     return rejection::conflict("The disk of the node '" + name + "' has no room for changes; make room on it.");
   return id;
-}
-
-std::optional<replica_id> membership::any_heir(const replica& leader, time now,
-                                               const std::function<bool(const std::string& node)>& among) const {
-  std::optional<replica_id> latest;
-  for (const auto& [name, row] : read_nodes(leader)) {
-    if (row.replica == leader.id() || !heir(leader, name, now) || (among && !among(name))) continue;
-    if (!latest || heard_.at(row.replica) > heard_.at(*latest)) latest = row.replica;
-  }
-  return latest;
 }
 
 }  // namespace crema::cluster

@@ -1,6 +1,6 @@
 // Which nodes are in a cluster, and which have a shard's replicas: how it begins, which join and leave, and which can lead.
 //
-// Threads: the replica's. `now` is steady.
+// Part of shard_machine.
 #pragma once
 
 #include <chrono>
@@ -106,10 +106,8 @@ class membership {
   /// Takes out one replica that is not where the placement wants it, and is not needed any more. Call this regularly, on every replica.
   void retire_replica(replica& here, time now) const;
   static void drain(replica& leader, const std::string& name, bool drained, const answer& done);
-  /// The replica on this node, where it can lead: it runs, has caught up, and has room for changes.
+  /// The replica on this node, if it may be asked to lead: it votes, was heard lately, and has room for changes.
   result<replica_id> heir(const replica& leader, const std::string& name, time now) const;
-  /// Of those that can, and are not drained, the one that was heard of last.
-  std::optional<replica_id> any_heir(const replica& leader, time now, const std::function<bool(const std::string& node)>& among = {}) const;
 
  private:
   void warn_of_namesake(const announcement& a, time other_heard, time now);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/telemetry/log.hpp"
 #include "cluster/byte_layout.hpp"
 #include "storage/write_set.hpp"
 
@@ -56,16 +57,44 @@ hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece
   return {{piece.number, digest}, {piece.number + 1, {}}};
 }
 
-std::optional<std::set<std::string>> find_odd(const std::map<std::string, std::uint64_t>& digests, std::size_t voters) {
-  const auto have = [&](std::uint64_t digest) {
-    return static_cast<std::size_t>(std::count_if(digests.begin(), digests.end(), [&](const auto& d) { return d.second == digest; }));
-  };
-  const auto right = std::find_if(digests.begin(), digests.end(), [&](const auto& d) { return have(d.second) > voters / 2; });
-  if (right == digests.end()) return std::nullopt;
-  std::set<std::string> odd;
+digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& digests, std::size_t voters) {
+  std::map<std::uint64_t, std::size_t> counts;
+  for (const auto& [node, digest] : digests) ++counts[digest];
+  const auto commonest = std::ranges::max_element(counts, {}, [](const auto& c) { return c.second; });
+  if (commonest == counts.end() || commonest->second <= voters / 2) {
+    if (counts.size() <= 1) return {digest_verdict::kind::incomplete};
+    const auto missing = voters - std::min(voters, digests.size());
+    return {commonest->second + missing > voters / 2 ? digest_verdict::kind::disputed : digest_verdict::kind::diverged};
+  }
+  digest_verdict verdict;
   for (const auto& [node, digest] : digests)
-    if (digest != right->second) odd.insert(node);
-  return odd;
+    if (digest != commonest->first) verdict.odd.insert(node);
+  return verdict;
+}
+
+void state_comparison::hash(const storage::snapshot& state, std::uint64_t unique) {
+  constexpr std::uint64_t bytes = 512U << 10U;  // hashed in 1 to 3 ms
+  const auto piece = read_piece(state);
+  try {
+    hashed_ = hash_piece(state, piece, bytes);
+  } catch (const storage::storage_error& e) {
+    telemetry::log(telemetry::level::error, "a part of this node's data cannot be read", {{"error", e.what()}});
+    hashed_ = {{piece.number, unique}, {piece.number + 1, piece.begin}};
+  }
+}
+
+bool state_comparison::take_turn(std::chrono::steady_clock::time_point now) {
+  if (now < compares_at_) return false;
+  compares_at_ = now + std::chrono::seconds(2);
+  return true;
+}
+
+state_piece state_comparison::next_piece(const storage::snapshot& state, const digest_verdict& last) {
+  const auto present = read_piece(state);
+  const bool differs = !last.odd.empty() || last.is == digest_verdict::kind::disputed || last.is == digest_verdict::kind::diverged;
+  auto next = hashed_.digest.number == 0 || differs ? present : hashed_.next;
+  next.number = asked_ = std::max(present.number, asked_) + 1;  // never twice: digests of one number are of one moment
+  return next;
 }
 
 }  // namespace crema::cluster

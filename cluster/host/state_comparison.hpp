@@ -4,6 +4,7 @@
 // the result. A majority is right. A replica that has something else begins anew with a copy of theirs. Then the next piece follows.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -39,7 +40,38 @@ struct hashed_piece {
 /// Hashes some `bytes` of what replicas have in common.
 hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece, std::uint64_t bytes);
 
-/// Nodes that have not what the majority of `voters` has; nothing where no majority has the same.
-std::optional<std::set<std::string>> find_odd(const std::map<std::string, std::uint64_t>& digests, std::size_t voters);
+struct digest_verdict {
+  enum class kind : std::uint8_t {
+    decided,     ///< a majority of the voters has the same digest
+    incomplete,  ///< too few have answered, and those agree
+    disputed,    ///< digests differ, and the missing ones may still make a majority
+    diverged     ///< digests differ, and there can be no majority
+  };
+  kind is = kind::decided;
+  std::set<std::string> odd = {};  ///< the nodes that differ from the majority
+  friend bool operator==(const digest_verdict&, const digest_verdict&) = default;
+};
+/// `digests`: of one piece, by node.
+digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& digests, std::size_t voters);
+
+/// One replica's part in the comparison.
+class state_comparison {
+ public:
+  /// The state has just applied an entry that asks for a digest. `unique`: the digest if it cannot be read.
+  void hash(const storage::snapshot& state, std::uint64_t unique);
+  const piece_digest& digest() const noexcept { return hashed_.digest; }
+  void forget() { hashed_ = {}; }
+
+  // Of the leader
+  /// True: it is time to compare, and to ask for a piece.
+  bool take_turn(std::chrono::steady_clock::time_point now);
+  /// The same piece again while its digests differ.
+  state_piece next_piece(const storage::snapshot& state, const digest_verdict& last);
+
+ private:
+  hashed_piece hashed_;      // the latest
+  std::uint64_t asked_ = 0;  // the highest number that this replica gave a piece
+  std::chrono::steady_clock::time_point compares_at_;
+};
 
 }  // namespace crema::cluster

@@ -17,7 +17,7 @@
 
 namespace crema::cluster {
 
-inline constexpr std::uint32_t link_version = 2;
+inline constexpr std::uint32_t link_version = 3;
 inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 10U;
 
 /// What a frame's number and payload are. FROZEN

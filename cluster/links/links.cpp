@@ -549,7 +549,7 @@ void shared_links::tell(shard_id shard, Tell tell) {
   if (shard < events_.size() && events_[shard] != nullptr) tell(*events_[shard]);
 }
 
-shared_links::shared_links(const link_settings& settings, const link_owner& owner, shard_id shards) : events_(shards) {
+shared_links::shared_links(const link_opener& connect, shard_id shards) : events_(shards) {
   link_events events;
   events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
     tell(channel / channels, [&](const link_events& e) { e.message(node, channel % channels, std::move(message)); });
@@ -560,7 +560,7 @@ shared_links::shared_links(const link_settings& settings, const link_owner& owne
   events.file = [this](const std::string& node, const std::filesystem::path& file) {
     tell(shard_in(file.filename()), [&](const link_events& e) { e.file(node, file); });
   };
-  links_ = open_links(settings, owner, std::move(events));
+  links_ = connect(std::move(events));
 }
 
 std::unique_ptr<link_port> shared_links::open(shard_id shard, link_events events) {

@@ -100,12 +100,13 @@ class link_port {
 /// Listens from now on. Throws std::invalid_argument for settings that cannot be, std::runtime_error where it cannot listen.
 std::unique_ptr<link_port> open_links(const link_settings& settings, const link_owner& owner, link_events events);
 
+using link_opener = std::function<std::unique_ptr<link_port>(link_events events)>;
+
 /// The links of a node whose shards share them. Each shard has channels, files and peers of its own, and sees nothing of the others.
 /// Thread-safe.
 class shared_links : public std::enable_shared_from_this<shared_links> {
  public:
-  /// As of open_links().
-  shared_links(const link_settings& settings, const link_owner& owner, shard_id shards);
+  shared_links(const link_opener& connect, shard_id shards);
 
   /// No event comes after the port has gone.
   std::unique_ptr<link_port> open(shard_id shard, link_events events);

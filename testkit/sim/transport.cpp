@@ -69,12 +69,13 @@ exchange_ptr transport::send(std::string_view bytes) {
   } else {
     r.trace = new_trace(id_state_);
   }
-  if (!door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
+  if (!confirms_reads || !door_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
     route(x);
   else
     door_.await_linearizable([this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
       const auto waiting = weak.lock();
       if (!waiting || waiting->cut) return;
+      waiting->lacked_majority = why.has_value();
       if (why)
         answer(
             *waiting, [&] { return render(*why, waiting->request); }, false);

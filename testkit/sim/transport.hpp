@@ -22,6 +22,7 @@ struct exchange {
   std::optional<http::response> answer;  ///< once it is there
   int answers = 0;                       ///< that the node gave: one, or none where it died before
   bool cut = false;                      ///< the connection broke first
+  bool lacked_majority = false;          ///< a read was refused, as the node could not confirm that it is current
   bool granted_after_cut = false;        ///< the node said yes to nobody
 };
 using exchange_ptr = std::shared_ptr<exchange>;
@@ -35,6 +36,8 @@ class transport {
 
   /// One whole request. What the node itself has to do for it is stepped by the caller.
   exchange_ptr send(std::string_view bytes);
+
+  bool confirms_reads = true;  ///< false: for a canary
 
  private:
   void route(const exchange_ptr& x);

@@ -47,7 +47,10 @@ TEST_CASE("layout: given a message between nodes, then it has the bytes that ear
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 ac02");
   check_bytes(founding_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 01 02 016d 016e");
   check_bytes(renewal{7, renewal::reason::moved}, "0700000000000000 02");
-  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, false, 8}, "0131 02 03 04 05 06 0700000000000000 00 08");
+  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, false, 8, {"n"}}, "0131 02 03 04 05 06 0700000000000000 00 08 01 016e");
+  check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
+  check_bytes(lead_probe{1, 2, 3}, "01 02 03");
+  check_bytes(probe_answer{7, 1, 2, true}, "0700000000000000 01 02 01");
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 ac02 72616674");
   check_bytes(shard_news{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 01 03");

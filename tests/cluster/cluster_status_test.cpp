@@ -10,7 +10,7 @@ using strings = std::vector<std::string>;
 
 namespace {
 
-node_report healthy() { return {"1.0", 60'000, 250, 100ULL << 30U, 500, {}}; }
+node_report healthy() { return {"1.0", 60'000, 250, 100ULL << 30U, 500, {}, true, 0, {"n1", "n2", "n3", "n4", "n5"}}; }
 
 /// n1 to n3, seen by n1; n2 leads, and all is well.
 cluster_view three_nodes() {
@@ -54,6 +54,10 @@ TEST_CASE("it says what a further loss would mean, before the node that is lost"
   v.agreement.leader = 0;
   CHECK(problems(v).front().starts_with("No node leads"));
   CHECK(show(v).at("status") == "DOWN");
+  v.shard = 4;
+  CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 reaches 1 of the 3 voters."));
+  v.who = {};
+  CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not heard of one since its start."));
 }
 
 TEST_CASE("it says whose disk has no room, also to nodes that know of that from a report only") {
@@ -61,6 +65,16 @@ TEST_CASE("it says whose disk has no room, also to nodes that know of that from 
   v.reports["n3"].has_room = false;
   v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
   CHECK(problems(v) == strings{"n3 has no room for changes on its disk, and leads only where no other node can. Make room on it."});
+}
+
+TEST_CASE("it names a link between two other nodes that is down, unless one of them has just started") {
+  auto v = three_nodes();
+  v.reports["n3"].reaches.erase("n2");
+  CHECK(problems(v) == strings{"The link from n3 to n2 is down."});
+  v.reports["n2"].reaches.erase("n3");
+  CHECK(problems(v) == strings{"The link between n2 and n3 is down."});
+  v.reports["n2"].up_ms = 2999;
+  CHECK(problems(v).empty());
 }
 
 TEST_CASE("one node of five may be lost without a word about the next") {

@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/cluster/small_store.hpp"
 #include "testkit/disk/temporary_directory.hpp"
+#include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::membership_test {
 
@@ -48,19 +48,6 @@ class leading_replica {
 
 }  // namespace
 
-TEST_CASE("membership: given voters of which one has just died, then the lead goes to the one that was heard of last") {
-  leading_replica leader;
-  REQUIRE(leader->agreement().change_members({1, 2, 3}, {}));
-  leader->advance();
-  const membership::time then{seconds(100)}, now = then + seconds(1);
-  for (const auto& [dead, alive] : {std::pair<replica_id, replica_id>{2, 3}, {3, 2}}) {
-    membership m;
-    m.hear(dead, then);
-    m.hear(alive, now);
-    CHECK(m.any_heir(*leader, now) == alive);
-  }
-}
-
 TEST_CASE("membership: given a voter whose disk has no room, then the lead does not go there until it has some") {
   leading_replica leader;
   REQUIRE(leader->agreement().change_members({1, 2}, {}));
@@ -69,10 +56,9 @@ TEST_CASE("membership: given a voter whose disk has no room, then the lead does 
   membership m;
   m.hear(2, now);
   m.note_room("n2", false);
-  CHECK_FALSE(m.any_heir(*leader, now));
   CHECK(m.heir(*leader, "n2", now).why().detail.find("make room") != std::string::npos);
   m.note_room("n2", true);
-  CHECK(m.any_heir(*leader, now) == 2U);
+  CHECK(*m.heir(*leader, "n2", now) == 2U);
 }
 
 TEST_CASE("membership: given fewer replicas than nodes, then only who is placed is let in, and the others count as running") {

@@ -17,15 +17,16 @@
 #include <string>
 #include <vector>
 
+#include "cluster/member/system_environment.hpp"
 #include "core/codec.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/cluster/links/linked_node.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/http/fake_front_door.hpp"
-#include "testkit/disk/temporary_directory.hpp"
-#include "testkit/chance.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_host_test {
@@ -51,15 +52,17 @@ struct hosted_node {
       : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas, disk))) {
     const auto desk = std::make_shared<command_desk>(no_system, time, seed, [](const std::string&, const std::string&) {});
     const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
-    host.start(desk, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false, {}, {}, {}, {}, {}}), metrics);
+    host.start({desk, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
   }
   static host_parts parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
                           const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks,
                           std::uint32_t replicas, const std::shared_ptr<storage::fault_plan>& disk) {
     host_parts p;
-    p.links = in_plain_text();
-    p.links.listen = address;
-    p.owner = {"ours", "cafeteria", name, directory / "arriving"};
+    auto links = in_plain_text();
+    p.listen = links.listen = address;
+    p.env = make_system_environment();
+    p.connect = std::bind_front(open_links, links, link_owner{"ours", "cafeteria", name, directory / "arriving"});
+    p.node = name;
     p.join = join;
     p.seed = seed;
     p.placement.replicas = replicas;
@@ -195,7 +198,6 @@ class three_nodes {
 
 /// What a test sees of a host's calls to its links. Called on the host's threads.
 struct link_calls {
-  std::function<void(const std::string& node)> remove_peer = [](const std::string&) {};
   std::function<void(std::uint32_t channel, const std::string& message)> send = [](std::uint32_t, const std::string&) {};
 };
 
@@ -207,7 +209,7 @@ class scripted_links final : public link_port {
   std::string address() const override { return "here"; }
   void set_cluster(std::uint64_t) override {}
   void set_peer(const std::string&, const std::string&) override {}
-  void remove_peer(const std::string& node) override { calls_.remove_peer(node); }
+  void remove_peer(const std::string&) override {}
   void strike(const std::string&, const link_fault&) override {}
   bool send(const std::string&, std::uint32_t channel, std::string message) override {
     calls_.send(channel, message);
@@ -571,26 +573,6 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
     return told.has_value();
   }));
   CHECK(*told > applied_before);
-}
-
-// Shared links tell of a message under the lock that remove_peer() takes, and the host then looks at its nodes: is the sender a voter?
-TEST_CASE("a host that waits for its links to drop a removed node lets other threads look at its nodes meanwhile") {
-  std::promise<void> dropping, dropped;
-  lone_leader n1({.remove_peer = [&](const std::string& node) {
-    if (node != "n2") return;
-    dropping.set_value();
-    dropped.get_future().wait_for(2 * patience);
-  }});
-  auto& host = n1.node.host;
-  n1.commit(put_node("n2", {2, "there"}));
-  REQUIRE(eventually([&] { return host.nodes().size() == 2; }));
-
-  n1.commit(erase_node("n2"));
-  REQUIRE(dropping.get_future().wait_for(patience) == std::future_status::ready);
-  const auto looked = std::async(std::launch::async, [&] { return host.nodes(); });
-  CHECK(looked.wait_for(patience) == std::future_status::ready);
-  dropped.set_value();
-  CHECK(eventually([&] { return host.nodes() == std::vector<std::string>{"n1"}; }));
 }
 
 }  // namespace crema::cluster::shard_host_test

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/process/wake_batch.hpp"
+#include "cluster/member/system_environment.hpp"
 #include "core/codec.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -50,6 +51,7 @@ struct three_readers {
     };
     n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
                                                                   time,
+                                                                  make_system_environment(),
                                                                   1,
                                                                   name,
                                                                   [this] { return leader; },

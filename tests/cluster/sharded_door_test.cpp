@@ -176,10 +176,23 @@ TEST_CASE("sharded door: of the cluster it says which shards a node leads, and w
         nlohmann::json{{"node", "n2"}, {"role", "leader"}, {"behind", 0}, {"leads", {1, 2}}, {"replicas", {0, 1, 2}}});
   CHECK(well.at("shards").size() == 3);
 
-  const auto worse = show_together({seen("n1", 0, {}), seen("", 0, {"nobody leads"})});
+  const auto worse = show_together({seen("n1", 0, {"old"}), seen("", 0, {"nobody leads"})});
+  CHECK(worse.at("problems") == nlohmann::json{"nobody leads", "old"});
   CHECK(worse.at("status") == "DOWN");
   CHECK(worse.at("leader") == "");
   CHECK(worse.at("nodes").at(1).at("role") == "follower");
+
+  auto unknown = seen("", 0, {"nobody leads"});
+  unknown["nodes"].clear();
+  CHECK(show_together({unknown, seen("n2", 0, {})}).at("nodes").at(1).at("leads") == nlohmann::json{1});
+}
+
+TEST_CASE("sharded door: it is ready while any shard is") {
+  three t;
+  t.shards[0].is_ready = t.shards[1].is_ready = false;
+  CHECK(t.whole.ready());
+  t.shards[2].is_ready = false;
+  CHECK_FALSE(t.whole.ready());
 }
 
 }  // namespace crema::cluster::sharded_door_test

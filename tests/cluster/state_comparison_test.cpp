@@ -68,12 +68,19 @@ TEST_CASE("an entry that asks for a digest is told from all others") {
 }
 
 TEST_CASE("a majority of all voters is right") {
-  CHECK(find_odd({{"n1", 1}, {"n2", 1}, {"n3", 1}}, 3) == names{});
-  CHECK(find_odd({{"n1", 1}, {"n2", 2}, {"n3", 1}}, 3) == names{"n2"});
-  CHECK(find_odd({{"n1", 1}, {"n2", 1}}, 3) == names{});
-  CHECK_FALSE(find_odd({{"n1", 1}, {"n2", 2}}, 3));  // the third is not there
-  CHECK_FALSE(find_odd({{"n1", 1}, {"n2", 2}}, 2));
-  CHECK(find_odd({{"n1", 1}, {"new", 2}}, 1) == names{"new"});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}, {"n3", 1}}, 3) == digest_verdict{});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 1}}, 3).odd == names{"n2"});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 3) == digest_verdict{});
+  CHECK(compare_digests({{"n1", 1}, {"new", 2}}, 1).odd == names{"new"});
+}
+
+TEST_CASE("digests that are only late raise no alarm, and a backup is needed only where no majority is possible") {
+  using kind = digest_verdict::kind;
+  CHECK(compare_digests({}, 3) == digest_verdict{kind::incomplete});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 4) == digest_verdict{kind::incomplete});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 3) == digest_verdict{kind::disputed});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 2) == digest_verdict{kind::diverged});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 3}}, 4) == digest_verdict{kind::diverged});
 }
 
 }  // namespace crema::cluster::state_comparison_test

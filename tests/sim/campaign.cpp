@@ -4,9 +4,11 @@
 #include <chrono>
 #include <iomanip>
 #include <map>
+#include <set>
 #include <stdexcept>
 
 #include "testkit/sim/shrink.hpp"
+#include "tests/sim/liveness.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace crema::sim {
@@ -91,8 +93,8 @@ class stretch {
 };
 
 void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
-  out << r.calls << " calls, " << r.kills << " kills, " << r.lost << " messages lost and " << r.doubled << " doubled on their way, "
-      << r.restored << " restores";
+  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores";
+  if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
   if (nodes > 1)
     out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
         << r.lost_disks << " disks lost";
@@ -121,6 +123,25 @@ std::optional<std::uint64_t> run_shards_campaign(const campaign& c, std::ostream
   out << plan.seed - c.first << " runs of " << c.shards << " shards, ";
   tell(out, all, plan.nodes);
   out << ": all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostream& out) {
+  const stretch time(c);
+  std::uint64_t seed = c.first, orders = 0, required = 0;
+  for (; time.has(seed); ++seed) {
+    const auto r = run_liveness(seed);
+    orders += r.requests;
+    required += r.required;
+    if (c.verbose || !r.found.none())
+      out << "seed " << seed << ": " << r.story << ": " << r.granted << " of " << r.requests << " orders taken" << std::endl;
+    if (r.found.none()) continue;
+    for (const auto& text : std::set(r.found.all().begin(), r.found.all().end())) out << "  " << text << '\n';
+    out << "again:  crema-sim --liveness --replay " << seed << std::endl;
+    return seed;
+  }
+  out << seed - c.first << " runs, " << orders << " orders, of which " << required << " had to succeed: all is well (" << std::fixed
+      << std::setprecision(1) << time.seconds() << " s)\n";
   return std::nullopt;
 }
 
@@ -158,6 +179,7 @@ std::string replay_command(const story& s, const run_plan& plan) {
 }
 
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) {
+  if (c.liveness) return run_liveness_campaign(c, out);
   if (c.shards > 0 && !c.payments) return run_shards_campaign(c, out);
   const stretch time(c);
   tally all;

@@ -23,6 +23,7 @@ struct campaign {
   bool payments = false;         ///< the systems that can have a payment provider, with one, and with faults of services
   shard_id shards = 0;           ///< > 0: of one node with payments; else of the system whose every message crosses them (shards.hpp)
   std::string broken_in_shards;  ///< one of shards_canaries; empty: none
+  bool liveness = false;         ///< the runs of liveness.hpp instead
   bool verbose = false;          ///< a line for each run
   bool journal = false;          ///< a line for each record of each run
 };

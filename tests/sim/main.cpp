@@ -23,6 +23,7 @@ Examples:
   crema-sim --nodes 3 --seeds 200                 whole clusters, with the network between them
   crema-sim --shards 3 --seeds 500                messages between shards, and restores into other numbers of them
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
+  crema-sim --liveness --seeds 44 --verbose       what still works while nodes are down, deaf, slow or cut off
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes, or with --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
@@ -87,6 +88,8 @@ int main(int argc, char** argv) {
   app.add_flag("--payments", c.payments, "The systems that can have a payment provider, with a fake Stripe or Toss that lies");
   app.add_option("--shards", c.shards, "So many shards: of one node with --payments; else of a system whose every message crosses them")
       ->check(CLI::Range(2, 16));
+  app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")
+      ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
   app.add_flag("--verbose", c.verbose, "A line for each run");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
   app.add_flag("--log", log, "What the nodes log, too (standard error)");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <crema/system_builder.hpp>
+#include "storage/directory/data_directory.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/layout.hpp"
@@ -18,7 +19,7 @@
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/virtual_node.hpp"
-#include "tests/sim/shard_nodes.hpp"
+#include "tests/sim/troubled_cluster.hpp"
 
 namespace crema::sim {
 
@@ -66,6 +67,16 @@ system_declaration people_who_call() {
   return std::move(s).build();
 }
 
+void copy_rows(const storage::store& from, storage::store& to) {
+  const auto now = from.read();
+  const auto tx = to.write();
+  for (std::size_t i = 0; i < storage::table_count; ++i) {
+    const auto t = static_cast<storage::table>(i);
+    for (const auto at = now->open(t); at->next();) tx->put(t, at->key(), at->value());
+  }
+  tx->commit();
+}
+
 // A copy of a leader's state. Its commits return at once, and the other replicas hear of them later, or never.
 class store_ahead_of_majority final : public storage::wrapping_store {
  public:
@@ -100,36 +111,260 @@ class store_ahead_of_majority final : public storage::wrapping_store {
 
 const storage::progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
-class world {
+using shard_stores = std::vector<std::unique_ptr<storage::store>>;
+
+void forget_arrivals(storage::store& disk, shard_id shards) {
+  const auto t = disk.write();
+  for (shard_id from = 0; from < shards; ++from) t->erase(storage::table::meta, storage::arrivals_key(from, stored_id_of("person")));
+  t->commit();
+}
+
+std::unique_ptr<storage::store> copy_of(const storage::store& disk) {
+  auto copy = storage::make_memory_store();
+  copy_rows(disk, *copy);
+  return copy;
+}
+
+// Where the shards run.
+class shard_site {
  public:
-  world(const shards_plan& plan, shards_run& out)
-      : random_(plan.seed), plan_(plan), partitions_(static_cast<std::uint16_t>(1 + random_.below(3))), out_(out) {
-    std::vector<std::unique_ptr<storage::store>> disks(plan.shards);
-    for (auto& d : disks) d = storage::make_memory_store();
-    begin(std::move(disks));
+  virtual ~shard_site() = default;
+  virtual void take_step() = 0;
+  /// Null: it has no leader.
+  virtual testing::virtual_node* actors_of(shard_id shard) = 0;
+  virtual void ask(command_request r, answer_handler on_answer) = 0;
+  /// The shards are copied while they work. What was answered before is in it, whatever comes after.
+  virtual shard_stores back_up(const std::function<void()>& meanwhile) = 0;
+  /// Nothing fails any more. Returns at rest.
+  virtual void settle() = 0;
+
+ protected:
+  explicit shard_site(shard_id shards) : shards_(shards) {}
+
+  // `lacks` says what is waited for; empty: nothing.
+  void await(const std::function<std::string()>& lacks, std::chrono::minutes limit = std::chrono::minutes(1)) {
+    for (const auto end = now_ + limit; !lacks().empty(); take_step())
+      if (now_ >= end) throw std::runtime_error("after " + std::to_string(limit.count()) + " min, " + lacks());
+  }
+  std::string actors_lack() {
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      auto* const n = actors_of(shard);
+      if (n == nullptr) return "shard " + std::to_string(shard) + " has no leader";
+      if (has_work(*n) || n->disk()->read()->count(storage::table::outbox) > 0 || n->shared().in_flight > 0) return "messages still wait";
+    }
+    return {};
   }
 
-  void run() {
-    const int steps = nodes_ ? 2000 : 4000;  // with replicas, each commit takes time
-    const auto moves_at = random_.one_in(2) || plan_.broken == shards_canary::back_up_without_cut ? steps / 2 : 0;
-    for (int step = 1; step <= steps; ++step) {
-      if (random_.one_in(25)) ask();
-      if (random_.one_in(200)) make_trouble();
-      if (step == moves_at) restore_a_backup(static_cast<shard_id>(1 + random_.below(4)));
-      take_step();
+  const shard_id shards_;
+  milliseconds now_{0};
+};
+
+// Each shard is one store in memory. So a run is short, and the messages between shards meet many faults.
+class unreplicated_shards final : public shard_site {
+ public:
+  unreplicated_shards(const shards_plan& plan, actors::runtime_settings settings, shard_stores disks, shards_run& out)
+      : shard_site(plan.shards),
+        random_(plan.seed),
+        broken_(plan.broken),
+        out_(out),
+        homes_([this](shard_id s) -> const storage::store& { return *machines_[s].disk; }, shards_, people_who_call()) {
+    for (shard_id shard = 0; shard < shards_; ++shard) {
+      auto& m = machines_.emplace_back();
+      m.disk = disks.empty() ? storage::make_memory_store() : std::move(disks[shard]);
+      if (broken_ == shards_canary::send_before_durable) m.disk = m.sick = make_sick_disk(m.disk, canary::acknowledge_before_commit);
+      settings.place = {shard, shards_};
+      settings.seed = plan.seed + shard;
+      m.node = std::make_unique<testing::virtual_node>(people_who_call(), settings, m.disk);
+      m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
+      m.node->homes = &homes_;
     }
-    links_fail_ = false;
-    if (nodes_) nodes_->mend();
-    await([this] { return rest_lacks(); });
-    check();
+    for (auto& m : machines_) m.node->start();
+  }
+  ~unreplicated_shards() override {
+    for (auto& m : machines_) m.node->stop();
+  }
+
+  void take_step() override {
+    auto& m = machines_[random_.below(shards_)];
+    if (is_troubled_ && random_.one_in(600)) crash(m);
+    if ((!random_.one_in(10) && run_somebody(*m.node, random_)) || m.node->commit()) return;
+    ++now_;
+    for (auto& each : machines_) each.node->pass_time(milliseconds(1));
+    while (!under_way_.empty() && under_way_.begin()->first <= now_) under_way_.extract(under_way_.begin()).mapped()();
+  }
+  testing::virtual_node* actors_of(shard_id shard) override { return machines_[shard].node.get(); }
+  void ask(command_request r, answer_handler on_answer) override {
+    auto& at = machines_[r.id ? homes_.of(0, *r.id) : random_.below(shards_)];
+    at.node->node().ask(std::move(r), std::move(on_answer));
+  }
+  shard_stores back_up(const std::function<void()>& meanwhile) override {
+    std::uint64_t furthest = 0;
+    for (auto& m : machines_) furthest = std::max(furthest, m.node->node().next_offset());
+    for (auto& m : machines_) {
+      m.node->node().skip_to(furthest);
+      while (m.node->commit()) {}
+    }
+    shard_stores copies;
+    for (auto& m : machines_) {
+      for (auto steps = random_.below(200); steps > 0; --steps) meanwhile(), take_step();
+      copies.push_back(copy_of(*m.disk));
+    }
+    return copies;
+  }
+  void settle() override {
+    is_troubled_ = false;
+    await([this] { return actors_lack(); });
   }
 
  private:
   struct machine {
-    std::shared_ptr<storage::store> disk;  // with replicas: the leader's state, while its actors run
-    std::shared_ptr<sick_disk> sick;       // null: the disk is sound
+    std::shared_ptr<storage::store> disk;
+    std::shared_ptr<sick_disk> sick;  // null: the disk is sound
     std::unique_ptr<testing::virtual_node> node;
   };
+
+  void crash(machine& m) {
+    ++out_.kills;
+    m.node->stop();
+    if (m.sick) m.sick->crash();
+    if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
+    m.node->start();
+  }
+  void carry(shard_id to, const std::function<void(actors::node&)>& take) {
+    const auto arrive = [this, to, take] { take(machines_[to].node->node()); };
+    if (is_troubled_ && random_.one_in(6)) {
+      ++out_.lost;
+      return;
+    }
+    const auto delay = [this] { return milliseconds(1 + random_.below(is_troubled_ && random_.one_in(10) ? 2000 : 4)); };
+    under_way_.emplace(now_ + delay(), arrive);
+    if (!is_troubled_ || !random_.one_in(6)) return;
+    under_way_.emplace(now_ + delay(), arrive);
+    ++out_.doubled;
+  }
+  void carry_batch(const actors::message_batch& b) {
+    carry(b.to, [this, b](actors::node& receiver) {
+      receiver.take_in(b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.take_receipt(r); }); });
+    });
+  }
+
+  testing::chance random_;
+  const std::optional<shards_canary> broken_;
+  shards_run& out_;
+  storage::homes homes_;
+  std::vector<machine> machines_;
+  std::multimap<milliseconds, std::function<void()>> under_way_;  // by when it arrives
+  bool is_troubled_ = true;
+};
+
+class replicated_shards final : public shard_site {
+ public:
+  replicated_shards(const shards_plan& plan, const actors::runtime_settings& settings, shard_stores restored, shards_run& out)
+      : shard_site(plan.shards),
+        random_(plan.seed),
+        broken_(plan.broken),
+        restored_(std::move(restored)),
+        cluster_({.system = std::make_shared<const system_declaration>(people_who_call()),
+                  .actors = settings,
+                  .seed = random_.below(simulated_cluster::never),
+                  .nodes = plan.nodes,
+                  .shards = shards_,
+                  .replicas = random_.one_in(3) ? 2U : 3U,
+                  .before_start = std::bind_front(&replicated_shards::before_start, this)},
+                 broken_ == shards_canary::hold_lease_too_long, out) {}
+
+  void take_step() override {
+    if (cluster_->take_step(random_, 10)) return;
+    now_ += moment;
+    cluster_.live_a_moment();
+  }
+  testing::virtual_node* actors_of(shard_id shard) override { return cluster_->actors_of(shard); }
+  void ask(command_request r, answer_handler on_answer) override {
+    if (auto& m = any(); m.runs()) m.member->door().ask(std::move(r), std::move(on_answer));
+  }
+  // Again and again, until one gets through the trouble.
+  shard_stores back_up(const std::function<void()>& meanwhile) override {
+    const auto made = std::make_shared<std::filesystem::path>();
+    milliseconds asks_at{0};
+    const auto lacks = [&] {
+      meanwhile();
+      if (auto& m = any(); made->empty() && now_ >= asks_at && m.runs() && !m.stopping.valid()) {
+        asks_at = now_ + std::chrono::seconds(3);
+        const auto directory = backups_.path / std::to_string(now_.count());
+        auto& door = m.member->door();
+        const auto begin = [&door, made, directory](const std::optional<rejection>& stale) {
+          if (!stale) door.backup({directory, false}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
+        };
+        shards_ > 1 ? begin(std::nullopt) : door.await_linearizable(begin);  // of one shard, a backup is what the node has
+      }
+      return made->empty() ? "no backup was made" : "";
+    };
+    await(lacks, std::chrono::minutes(10));
+    shard_stores copies;
+    for (shard_id shard = 0; shard < shards_; ++shard) copies.push_back(copy_of(*open_shard(*made, shard)));
+    return copies;
+  }
+  void settle() override {
+    cluster_.mend();
+    await([this] {
+      const auto lacks = actors_lack();
+      return lacks.empty() ? cluster_->rest_lacks() : lacks;
+    });
+    cluster_.check();
+  }
+
+ private:
+  simulated_cluster::machine& any() { return cluster_->machines()[random_.below(cluster_->machines().size())]; }
+  std::unique_ptr<storage::store> open_shard(const std::filesystem::path& directory, shard_id shard) const {
+    return storage::open_state_store(shards_ > 1 ? directory / storage::name_of_shard(shard) : directory,
+                                     simulated_cluster::store_options());
+  }
+
+  // The first node begins a cluster on restored data, as docs/cluster.md has it.
+  void before_start(simulated_cluster::machine& m, cluster::member_parts& p) {
+    if (!restored_.empty()) p.cluster.join.clear();
+    for (shard_id shard = 0; const auto& data : std::exchange(restored_, {})) copy_rows(*data, *open_shard(p.directory, shard++));
+    p.start_actors = [this, &m, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts, const auto& settings) {
+      auto& host = m.member->host(settings.place.shard);
+      const auto propose = [&m, &host](std::string_view changes) {
+        m.life->start_task([&host, c = std::string(changes)] { host.commit(c); });
+      };
+      if (broken_ == shards_canary::send_before_durable) state = std::make_shared<store_ahead_of_majority>(*state, propose);
+      if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*state, shards_);
+      return start(std::move(state), std::move(parts), settings);
+    };
+  }
+
+  testing::chance random_;
+  const std::optional<shards_canary> broken_;
+  shard_stores restored_;
+  const tests::temporary_directory backups_{testing::scratch_place()};
+  troubled_cluster cluster_;
+};
+
+class world {
+ public:
+  world(const shards_plan& plan, shards_run& out) : random_(plan.seed), plan_(plan), out_(out) {
+    settings_.partitions = static_cast<std::uint16_t>(1 + random_.below(3));
+    settings_.restart_intensity = 1000;
+    settings_.poison_attempts = 100;
+    begin({});
+  }
+
+  void run() {
+    const int steps = plan_.nodes > 1 ? 8000 : 4000;  // of a cluster, most steps are its own
+    const auto moves_at = random_.one_in(2) || plan_.broken == shards_canary::back_up_without_cut ? steps / 2 : 0;
+    for (int step = 1; step <= steps; ++step) {
+      perhaps_ask();
+      if (random_.one_in(300)) kill_an_actor();
+      if (step == moves_at) restore_a_backup(static_cast<shard_id>(1 + random_.below(4)));
+      site_->take_step();
+    }
+    site_->settle();
+    check();
+  }
+
+ private:
   using pair = std::pair<std::uint64_t, std::uint64_t>;  // who says something to whom
   struct said {
     std::int64_t serial = 0;
@@ -138,200 +373,67 @@ class world {
   };
   using sayings = std::map<pair, std::vector<said>>;
 
-  void begin(std::vector<std::unique_ptr<storage::store>> disks) {
-    const auto shards = static_cast<shard_id>(disks.size());
-    const auto state_of = [this](shard_id s) -> const storage::store& { return *machines_[s].disk; };
-    homes_ = std::make_unique<storage::homes>(state_of, shards, people_who_call());
-    if (plan_.nodes > 1) {
-      // A shard without a leader cannot be asked.
-      homes_->learn(storage::homes::list_old(*disks.front()->read(), people_who_call()));
-      nodes_ = make_shard_nodes({random_.below(~std::uint64_t{0}), shards, plan_.nodes, plan_.broken}, disks, out_);
-    }
-    for (shard_id shard = 0; shard < shards; ++shard) {
-      auto& m = machines_.emplace_back();
-      if (!nodes_) m.disk = std::move(disks[shard]);
-      if (!nodes_ && plan_.broken == shards_canary::send_before_durable)
-        m.disk = m.sick = make_sick_disk(m.disk, canary::acknowledge_before_commit);
-      actors::runtime_settings s;
-      s.place = {shard, shards};
-      s.partitions = partitions_;
-      s.seed = plan_.seed + shard;
-      s.restart_intensity = 1000;
-      s.poison_attempts = 100;
-      m.node = std::make_unique<testing::virtual_node>(people_who_call(), s, m.disk);
-      m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
-      m.node->homes = homes_.get();
-    }
-    if (!nodes_)
-      for (auto& m : machines_) m.node->start();
+  void begin(shard_stores restored) {
+    plan_.seed = random_.below(simulated_cluster::never);
+    if (plan_.nodes > 1)
+      site_ = std::make_unique<replicated_shards>(plan_, settings_, std::move(restored), out_);
+    else
+      site_ = std::make_unique<unreplicated_shards>(plan_, settings_, std::move(restored), out_);
   }
 
-  // Actors end with their node's lead, and begin where the next one leads.
-  void follow_lead(shard_id shard) {
-    auto& m = machines_[shard];
-    if (m.disk && m.node->failed_with.empty() && nodes_->may_act(shard)) return;
-    m.node->die();
-    nodes_->end_acting(shard);
-    m.disk = nodes_->begin_to_act(shard);
-    if (!m.disk) return;
-    if (plan_.broken == shards_canary::send_before_durable)
-      m.disk = std::make_shared<store_ahead_of_majority>(*m.disk, [this, shard](std::string_view c) { nodes_->propose(shard, c); });
-    try {
-      if (plan_.broken == shards_canary::forget_arrivals) forget_arrivals(m);
-      m.node->crash_onto(m.disk);
-    } catch (const storage::superseded& e) {
-      m.node->die();
-      m.node->failed_with = e.what();
-    }
-  }
-  static bool acts(const machine& m) { return m.node->up() && m.node->failed_with.empty(); }
-  actors::node& await_actors(machine& m) {
-    await([&] { return acts(m) ? "" : "a shard has no leader"; });
-    return m.node->node();
-  }
-  // `lacks` says what is waited for; empty: nothing.
-  void await(const std::function<std::string()>& lacks) {
-    constexpr std::int64_t limit_ms = 60'000;
-    for (const auto end_ms = now_ms_ + limit_ms; !lacks().empty(); take_step())
-      if (now_ms_ >= end_ms) throw std::runtime_error("after a minute, " + lacks());
-  }
-
-  // The shards are copied one after the other, while they work. What was answered before is in it, whatever comes after.
   void restore_a_backup(shard_id into) {
     const auto answered = answered_;
     const auto people = people_;
-    std::uint64_t furthest = 0;
-    for (auto& m : machines_) furthest = std::max(furthest, await_actors(m).next_offset());
-    for (auto& m : machines_) do {
-        await_actors(m).skip_to(furthest);
-        while (acts(m) && m.node->node().next_offset() < furthest) m.node->commit();
-      } while (!acts(m));
-    std::vector<std::unique_ptr<storage::store>> copies, disks(into);
-    for (auto& m : machines_) {
-      for (auto steps = random_.below(200); steps > 0; --steps) take_step();
-      await_actors(m);
-      copies.push_back(copy_of(*m.disk));
-    }
+    auto copies = site_->back_up([this] { perhaps_ask(); });
+    site_.reset();
+    if (plan_.broken == shards_canary::back_up_without_cut)
+      for (auto& copy : copies) {
+        const auto tx = copy->write();
+        tx->put(storage::table::meta, storage::next_sequence_key(), storage::number_key(1U << 30U));
+        tx->commit();
+      }
+    shard_stores disks(plan_.shards = into);
     for (auto& d : disks) d = storage::make_memory_store();
     storage::restore(storage::data_source(copies), storage::data_target(disks), people_who_call(), plan_.seed, {}, quiet);
-    for (auto& m : machines_) m.node->stop();
-    under_way_.clear();
-    machines_.clear();
-    nodes_.reset();
     begin(std::move(disks));
     answered_ = answered;
     people_ = people;
     ++out_.restored;
   }
-  std::unique_ptr<storage::store> copy_of(const storage::store& disk) const {
-    auto copy = storage::make_memory_store();
-    copy_rows(disk, *copy);
-    const auto tx = copy->write();
-    if (plan_.broken == shards_canary::back_up_without_cut)
-      tx->put(storage::table::meta, storage::next_sequence_key(), storage::number_key(1U << 30U));
-    tx->commit();
-    return copy;
-  }
 
-  machine& any() { return machines_[random_.below(machines_.size())]; }
+  shard_id some_shard() { return static_cast<shard_id>(random_.below(plan_.shards)); }
 
   // A person calls another one: a new one, or one who has called before.
-  void ask() {
+  void perhaps_ask() {
+    if (!random_.one_in(plan_.nodes > 1 ? 50 : 25)) return;
     const auto number = ++calls_;
     ++out_.calls;
-    const auto whom = people_.empty() ? 1 + random_.below(machines_.size()) : people_[random_.below(people_.size())];
+    const auto whom = people_.empty() ? 1U + some_shard() : people_[random_.below(people_.size())];
     command_request r;
-    if (people_.size() >= 2 * machines_.size()) r.id = people_[random_.below(people_.size())];
-    auto& at = r.id ? machines_[homes_->of(0, *r.id)] : any();
-    if (!acts(at)) return;
+    if (people_.size() >= std::size_t{2} * plan_.shards) r.id = people_[random_.below(people_.size())];
     r.command = value::of(compose<call>(peer{static_cast<std::int64_t>(whom)}, serial{static_cast<std::int64_t>(number)}));
-    at.node->node().ask(std::move(r), [this, number, whom](const command_answer& a) {
+    site_->ask(std::move(r), [this, number, whom](const command_answer& a) {
       if (a.refused) return;
       answered_[{a.resource.id, whom}].push_back({static_cast<std::int64_t>(number), 0});
       if (a.resource.version == 1) people_.push_back(a.resource.id);
     });
   }
 
-  void make_trouble() {
-    auto& m = any();
-    if (!acts(m)) return;
-    auto& n = *m.node;
-    const auto kill = [](const caf::actor& victim) {
-      if (victim) caf::anon_send_exit(victim, caf::exit_reason::kill);
-    };
-    const auto other = static_cast<shard_id>(random_.below(machines_.size()));
-    switch (random_.below(3)) {
-      case 0: kill(n.shared().directory.arrivals.get()); break;
-      case 1: kill(n.shared().directory.relay(storage::lane_to_shard(0, other)).get()); break;
-      default:
-        if (!nodes_) crash(m);  // nodes have faults of their own
-    }
-  }
-
-  void crash(machine& m) {
-    ++out_.kills;
-    m.node->stop();
-    if (m.sick) m.sick->crash();
-    if (plan_.broken == shards_canary::forget_arrivals) forget_arrivals(m);
-    m.node->start();
-  }
-  void forget_arrivals(machine& m) {
-    const auto t = m.disk->write();
-    for (shard_id from = 0; from < machines_.size(); ++from)
-      t->erase(storage::table::meta, storage::arrivals_key(from, stored_id_of("person")));
-    t->commit();
-  }
-
-  void take_step() {
-    for (shard_id shard = 0; nodes_ && shard < machines_.size(); ++shard) follow_lead(shard);
-    auto& m = any();
-    if (!acts(m) || ((random_.one_in(10) || !run_somebody(*m.node, random_)) && !m.node->commit())) pass_time();
-  }
-  void pass_time() {
-    const auto step = nodes_ ? shard_nodes::step : milliseconds(1);
-    now_ms_ += step.count();
-    if (nodes_) nodes_->take_step();
-    for (auto& m : machines_) m.node->pass_time(step);
-    while (!under_way_.empty() && under_way_.begin()->first <= now_ms_) under_way_.extract(under_way_.begin()).mapped()();
-  }
-
-  void carry(shard_id from, shard_id to, const std::function<void(actors::node&)>& take) {
-    const auto arrive = [this, from, to, take] {
-      if (acts(machines_[to]) && (!nodes_ || nodes_->reaches(from, to))) take(machines_[to].node->node());
-    };
-    if (links_fail_ && random_.one_in(6)) {
-      ++out_.lost;
-      return;
-    }
-    const auto delay = [this] { return 1 + static_cast<std::int64_t>(random_.below(links_fail_ && random_.one_in(10) ? 2000 : 4)); };
-    under_way_.emplace(now_ms_ + delay(), arrive);
-    if (!links_fail_ || !random_.one_in(6)) return;
-    under_way_.emplace(now_ms_ + delay(), arrive);
-    ++out_.doubled;
-  }
-  void carry_batch(const actors::message_batch& b) {
-    carry(b.from, b.to, [this, b](actors::node& receiver) {
-      receiver.take_in(
-          b, [this](const actors::batch_receipt& r) { carry(r.to, r.from, [r](actors::node& sender) { sender.take_receipt(r); }); });
-    });
-  }
-
-  std::string rest_lacks() {
-    if (auto lacks = nodes_ ? nodes_->rest_lacks() : ""; !lacks.empty()) return lacks;
-    const bool rests = std::all_of(machines_.begin(), machines_.end(), [](machine& m) {
-      return acts(m) && !has_work(*m.node) && m.disk->read()->count(storage::table::outbox) == 0 && m.node->shared().in_flight == 0;
-    });
-    return rests ? "" : "messages still wait";
+  void kill_an_actor() {
+    auto* const n = site_->actors_of(some_shard());
+    if (n == nullptr) return;
+    auto& all = n->shared().directory;
+    const auto victim = random_.one_in(2) ? all.arrivals.get() : all.relay(storage::lane_to_shard(0, some_shard())).get();
+    if (victim) caf::anon_send_exit(victim, caf::exit_reason::kill);
   }
 
   void check() {
-    if (nodes_) nodes_->compare_replicas();
     sayings calls, hears, thanks;
-    for (std::size_t shard = 0; shard < machines_.size(); ++shard) {
-      const auto& m = machines_[shard];
-      for (const auto& r : read_journal(*m.disk, m.node->system()))
+    for (shard_id shard = 0; shard < plan_.shards; ++shard) {
+      const auto& n = *site_->actors_of(shard);
+      for (const auto& r : read_journal(*n.disk(), n.system()))
         for (const auto& e : r.events) {
-          const auto offset = r.sequence * machines_.size() + shard;
+          const auto offset = r.sequence * plan_.shards + shard;
           const auto note = [&](sayings& all, const auto* of, bool to_me) {
             if (of == nullptr) return;
             const auto other = static_cast<std::uint64_t>(of->peer);
@@ -341,8 +443,7 @@ class world {
           note(hears, e.as<heard>(), true);
           note(thanks, e.as<thanked>(), false);  // for a call to that peer
         }
-      for (const auto& fault : storage::verify(*m.disk, m.node->system(), quiet).faults)
-        out_.found.add("verify of shard ", shard, ": ", fault);
+      for (const auto& fault : storage::verify(*n.disk(), n.system(), quiet).faults) out_.found.add("verify of shard ", shard, ": ", fault);
     }
     compare(calls, hears, "heard");
     compare(hears, thanks, "thanked for");
@@ -365,18 +466,13 @@ class world {
   }
 
   testing::chance random_;
-  const shards_plan plan_;
-  const std::uint16_t partitions_;
+  shards_plan plan_;  // of the present site
+  actors::runtime_settings settings_;
   shards_run& out_;
-  std::unique_ptr<shard_nodes> nodes_;  // null: no replicas
-  std::unique_ptr<storage::homes> homes_;
-  std::vector<machine> machines_;
-  std::multimap<std::int64_t, std::function<void()>> under_way_;  // by when it arrives
-  std::int64_t now_ms_ = 0;
   std::uint64_t calls_ = 0;
-  bool links_fail_ = true;
   std::vector<std::uint64_t> people_;  // who are known to be there
   sayings answered_;
+  std::unique_ptr<shard_site> site_;  // last: it answers until it ends
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // Shards of a system whose every policy leads to another one: nodes that are killed, links between them that lose, double and delay, and
 // now and then a backup of all that is restored into another number of shards. A shard is one store in memory, or replicas on
-// several nodes (shard_nodes.hpp).
+// several nodes (troubled_cluster.hpp).
 //
 // What must hold: whoever was called has heard it once, and each caller's calls in their order; the caller has his thanks once; no effect
 // comes before its cause in the events of all shards; what was answered is there.
@@ -21,7 +21,7 @@ enum class shards_canary : std::uint8_t {
   forget_arrivals,      ///< a node that starts does not know how far other shards had come
   send_before_durable,  ///< a message leaves before its record is sure to stay
   back_up_without_cut,  ///< of each shard, a backup has all that came until it was copied
-  hold_lease_too_long,  ///< of several nodes: a leader's lease lasts four times as long as it may
+  hold_lease_too_long,  ///< of several nodes: a leader's clock is eight times as slow as its lease allows
 };
 inline const std::map<std::string, shards_canary> shards_canaries{{"forget-arrivals", shards_canary::forget_arrivals},
                                                                   {"send-before-durable", shards_canary::send_before_durable},

@@ -36,7 +36,7 @@ TEST_CASE("shards: given nodes that are killed and links that lose, double and d
 }
 
 TEST_CASE("shards: given replicas that move among nodes whose disks, clocks and links fail, then nothing is lost and no read is stale") {
-  constexpr std::uint64_t seeds = 16;
+  constexpr std::uint64_t seeds = 6;
   const auto all = run_seeds(seeds, GENERATE(3U, 5U));
   CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);

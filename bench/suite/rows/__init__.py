@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, pages, paid, post, profile, rival, scale, single, stored, waiting)
+                        kafka, messages, outage, pages, paid, post, profile, rival, scale, single, stored, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -26,6 +26,7 @@ ROWS = {
     "failover": cluster.measure_failover,
     "newcomer": cluster.measure_newcomer,
     "scale": scale.measure,
+    "outage": outage.measure,
     "messages": messages.measure,
     "instances": instances.measure,
     "copy": copy.measure,

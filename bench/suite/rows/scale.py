@@ -4,7 +4,7 @@ import contextlib
 import functools
 import os
 import pathlib
-import shutil
+import tempfile
 
 import crema
 from cluster import Cluster
@@ -67,33 +67,45 @@ def all_at_once(ports, what, seed, seconds):
     return sum(result.per_second for result in results)
 
 
-def measure_with(bench, count, share):
-    """{what: [ratio of each round]}"""
-    directory = bench.directory / "scale"
-    shutil.rmtree(directory, ignore_errors=True)
-    settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
-    cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
-    for number, one in enumerate(cluster.nodes.values()):
-        one.prefix = on_one_core(number)
-    try:
-        with node(bench.directory / "alone", bench.settings, make=functools.partial(crema.Node, prefix=on_one_core(0))) as alone:
+@contextlib.contextmanager
+def sharded_cluster(bench, count, binary, prefix_of=lambda number: ()):
+    """So many nodes and shards, with three replicas each."""
+    with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
+        settings = {**bench.settings, "cluster.shards": count, "cluster.replicas": 3}
+        cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
+        for number, one in enumerate(cluster.nodes.values()):
+            one.binary, one.prefix = binary, prefix_of(number)
+        try:
             cluster.start()
             crema.wait_until(lambda: spread(cluster), 30, "each node leads a shard")
-            ports = [one.port for one in cluster.nodes.values()]
-            for door in (alone.port, ports[0]):
-                all_at_once([door], ["post"], 1, 2)  # some rows to read
-            with held([alone, *cluster.nodes.values()], share):
-                return {name: [many / one for one, many in measure_in_turn(
-                    bench, f"scale, {name} of {count}", lambda n, s, what=what: all_at_once([alone.port], what, 10 * n, s),
-                    lambda n, s, what=what: all_at_once(ports, what, 10 * n, s))] for name, what in LOADS.items()}
-    finally:
-        cluster.end()
-        shutil.rmtree(directory, ignore_errors=True)
+            yield cluster
+        finally:
+            cluster.end()
+
+
+def measure_with(bench, count, share):
+    """{what: [the rates of one alone, of the cluster, and of that of --before] of each round}"""
+    with contextlib.ExitStack() as running:
+        sides = [[running.enter_context(node(bench.directory / "alone", bench.settings, make=functools.partial(crema.Node, prefix=on_one_core(0))))]]
+        for binary in filter(None, (crema.BINARY, bench.before)):
+            sides.append(running.enter_context(sharded_cluster(bench, count, binary, on_one_core)).running())
+        doors = [[one.port for one in side] for side in sides]
+        for ports in doors:
+            all_at_once(ports[:1], ["post"], 1, 2)  # some rows to read
+
+        def load(ports, what):
+            return lambda n, seconds: all_at_once(ports, what, 10 * n, seconds)
+        with held([one for side in sides for one in side], share):
+            return {name: measure_in_turn(bench, f"scale, {name} of {count}", *(load(ports, what) for ports in doors)) for name, what in LOADS.items()}
 
 
 def measure(bench):
     metrics = []
     for count, share in SHARES.items():
-        for what, ratios in measure_with(bench, count, share).items():
-            metrics.append(Metric(f"{what} of {count} nodes / one alone", "", ratios, at_least(GOALS[what][count])))
+        for what, rounds in measure_with(bench, count, share).items():
+            name = f"{what} of {count} nodes"
+            metrics.append(Metric(f"{name} / one alone", "", [many / one for one, many, *_ in rounds], at_least(GOALS[what][count])))
+            metrics.append(Metric(name, "/s", [many for _, many, *_ in rounds]))
+            if bench.before:
+                metrics.append(Metric(f"{name} / before", "", [many / then for _, many, then in rounds], at_least(1)))
     return RowResult("scale", metrics, detail={what: list(goals.items()) for what, goals in GOALS.items()})

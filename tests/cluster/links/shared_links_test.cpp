@@ -43,7 +43,8 @@ struct node_of_two {
   std::unique_ptr<link_port> ports[2];
 
   explicit node_of_two(const std::string& name)
-      : all(std::make_shared<shared_links>(in_plain_text(), link_owner{"ours", "cafeteria", name, directory.path / "arriving"}, 2)),
+      : all(std::make_shared<shared_links>(
+            std::bind_front(open_links, in_plain_text(), link_owner{"ours", "cafeteria", name, directory.path / "arriving"}), 2)),
         ports{all->open(0, heard[0].events()), all->open(1, heard[1].events())} {}
   bool reaches(const std::string& node) const {
     return eventually([&] {

@@ -1,0 +1,58 @@
+// Starts a shard's actors when its node comes to lead, ends them when it does no longer, and tells the desk where commands go.
+//
+//   leads ──▶ actors start ──▶ they are ready ──▶ the desk is told ──▶ … ──▶ the desk is told ──▶ they finish their commands ──▶ they end
+//
+// A step function with a loop of its own: starting and ending wait for commits, and Raft must not wait.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cluster/door/command_desk.hpp"
+#include "cluster/host/shard_machine.hpp"
+
+namespace crema::cluster {
+
+/// A shard's actors, while this node leads it.
+struct running_actors {
+  std::shared_ptr<shard_door> door;
+  std::function<void()> stop;  ///< afterwards the door refuses
+};
+
+class actor_runner {
+ public:
+  struct ports {
+    std::function<running_actors()> start;  ///< may throw
+    std::function<void(std::uint64_t lead_version)> on_ended;
+    std::function<void(const std::string& why)> on_failure;  ///< the node cannot go on
+  };
+  explicit actor_runner(ports p) : ports_(std::move(p)) {}
+
+  /// `failure`: why the actors have ended by themselves; empty: they have not. Returns when the next step is due.
+  instant step(command_desk& desk, const lead_state& lead, std::uint64_t lead_version, const std::string& failure, instant now);
+  /// Ends the actors, if any run.
+  void end(command_desk& desk);
+  /// The fence of their commits: the term of the actors that run, or that ran last. Any thread.
+  std::uint64_t term() const noexcept { return term_; }
+
+ private:
+  enum class phase : std::uint8_t { idle, finishing, starting, serving, failing };
+  void enter(phase next, instant now) {
+    phase_ = next;
+    since_ = now;
+  }
+  instant change(command_desk& desk, const lead_state& lead, instant now);
+
+  const ports ports_;
+  running_actors actors_;
+  phase phase_ = phase::idle;
+  instant since_;
+  std::uint64_t lead_version_ = 0;
+  std::string failure_;
+  std::atomic<std::uint64_t> term_{0};
+};
+
+}  // namespace crema::cluster

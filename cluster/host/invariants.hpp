@@ -1,0 +1,54 @@
+// What must hold of a node's part in a shard after every step. The checks stay in a release: a node that finds itself wrong stops before
+// it publishes the step, and the others go on without it.
+//
+// Pure.
+#pragma once
+
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+#include "cluster/consensus.hpp"
+
+namespace crema::cluster {
+
+inline constexpr std::string_view invariant_violated = "an invariant is violated; report this as a defect: ";
+
+class invariants {
+ public:
+  struct observation {
+    replica_id replica = 0;
+    consensus_status raft;
+    std::uint64_t applied = 0;
+    bool acts = false;  ///< its actors are to run
+    bool has_actors = false, has_lease = false, is_readable = false;
+  };
+
+  /// Throws std::logic_error.
+  void check(const observation& now) {
+    require(now.applied <= now.raft.committed && now.raft.committed <= now.raft.last, "only committed entries of the log are applied");
+    require(!now.acts || now.raft.as == role::leader, "only a leader runs actors");
+    require(!now.acts || now.is_readable, "actors run on a readable replica");
+    require(!now.has_lease || now.acts, "only an acting leader has a lease");
+    if (now.replica == last_.replica) {
+      require(now.raft.term >= last_.raft.term, "the term never decreases");
+      require(now.applied >= last_.applied && now.raft.committed >= last_.raft.committed, "a commit is never taken back");
+    } else {
+      require(!now.has_actors, "a replica is not replaced under its actors");
+    }
+    if (now.raft.term != last_.raft.term) leader_of_term_ = 0;
+    require(leader_of_term_ == 0 || now.raft.leader == 0 || now.raft.leader == leader_of_term_, "a term has one leader");
+    if (now.raft.leader != 0) leader_of_term_ = now.raft.leader;
+    last_ = now;
+  }
+
+ private:
+  static void require(bool holds, std::string_view rule) {
+    if (!holds) throw std::logic_error(std::string(invariant_violated).append(rule));
+  }
+
+  observation last_;
+  replica_id leader_of_term_ = 0;
+};
+
+}  // namespace crema::cluster

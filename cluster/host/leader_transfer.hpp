@@ -1,0 +1,96 @@
+// One hand-over of the lead.
+//
+//   probing ──▶ a candidate proves that it is current ──▶ the actors end ──▶ Raft is asked ──▶ another node leads
+//
+// Problem: a shard takes no command during a hand-over, so one that fails is an outage. That a node was heard lately proves nothing: it may
+// be dead by now, deaf, or far behind. Solution: the leader works on until a candidate has answered a fresh probe, which it does only with
+// all that the leader had applied when it asked.
+//
+// Pure.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "cluster/environment.hpp"
+#include "cluster/host/membership.hpp"
+
+namespace crema::cluster {
+
+class leader_transfer {
+ public:
+  static constexpr std::chrono::milliseconds probe_every{500}, answer_time_max{1000}, probe_time_max{2000}, actors_time_max{10'000},
+      election_time_max{2000};
+
+  /// What the leader has to do now.
+  enum class action : std::uint8_t { wait, probe, ask_raft, finish };
+
+  /// `raft_gives_up`: after so long, a leader that has asked Raft and still leads has failed.
+  leader_transfer(std::vector<replica_id> candidates, std::uint64_t term, instant now, std::chrono::milliseconds raft_gives_up)
+      : candidates_(std::move(candidates)), term_(term), raft_gives_up_(raft_gives_up), since_(now), probed_at_(now - probe_every) {}
+
+  const std::vector<replica_id>& candidates() const noexcept { return candidates_; }
+  /// The number of the latest probe: its time.
+  std::uint64_t probe() const noexcept { return static_cast<std::uint64_t>(to_ms(probed_at_)); }
+  /// 0: none is chosen yet, and the actors go on.
+  replica_id successor() const noexcept { return successor_; }
+  /// After action::finish. Nothing: the successor leads.
+  const std::optional<rejection>& failure() const noexcept { return failure_; }
+
+  void take_answer(const probe_answer& a, instant now) {
+    if (a.term != term_) return;
+    if (!a.accepts) return drop(a.from);
+    const bool is_fresh = to_ms(now - answer_time_max) <= static_cast<std::int64_t>(a.probe);
+    if (successor_ != 0 || !is_fresh || !has(candidates_, a.from)) return;
+    successor_ = a.from;
+    since_ = now;
+  }
+  /// It declines, or its link is down.
+  void drop(replica_id candidate) { std::erase(candidates_, candidate); }
+
+  action step(const consensus_status& raft, bool has_actors, instant now) {
+    const bool leads = raft.as == role::leader && raft.term == term_;
+    if (has_asked_raft_) {
+      if (raft.leader == successor_) return action::finish;
+      if (!leads && raft.leader != 0) return fail(rejection::conflict("Another node was elected meanwhile; ask again."));
+      if (now - since_ < (leads ? raft_gives_up_ : election_time_max)) return action::wait;
+      return fail(rejection::outcome_unknown("The node did not take over in time"));
+    }
+    if (!leads) return fail(rejection::stopped("This node does not lead any more; ask again."));
+    if (successor_ == 0) return step_probing(now);
+    if (!has(candidates_, successor_)) return fail(not_current());
+    if (has_actors)
+      return now - since_ < actors_time_max ? action::wait : fail(rejection::overloaded("The leader is too busy; ask again."));
+    has_asked_raft_ = true;
+    since_ = now;
+    return action::ask_raft;
+  }
+
+ private:
+  static rejection not_current() {
+    return rejection::conflict("The node does not answer, is behind, or does not reach a majority, so the lead stays where it is.");
+  }
+  action step_probing(instant now) {
+    if (candidates_.empty() || now - since_ >= probe_time_max) return fail(not_current());
+    if (now - probed_at_ < probe_every) return action::wait;
+    probed_at_ = now;
+    return action::probe;
+  }
+  action fail(rejection why) {
+    failure_ = std::move(why);
+    return action::finish;
+  }
+
+  std::vector<replica_id> candidates_;
+  std::uint64_t term_;
+  std::chrono::milliseconds raft_gives_up_;
+  instant since_, probed_at_;  // since_: the present phase
+  replica_id successor_ = 0;
+  bool has_asked_raft_ = false;
+  std::optional<rejection> failure_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,68 @@
+// The other nodes as one shard knows them: their names, addresses and latest reports, and which of them relays to which.
+//
+// Part of shard_machine.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/environment.hpp"
+#include "cluster/host/host_settings.hpp"
+#include "cluster/host/routed_links.hpp"
+
+namespace crema::cluster {
+
+class peer_table {
+ public:
+  peer_table(const host_settings& settings, routed_links& links) : settings_(settings), links_(links) {}
+
+  /// Dials the addresses of cluster.join. The links are open.
+  void start();
+  const std::string& own_address() const noexcept { return own_address_; }
+  /// With an empty directory, such a node begins a cluster at once. So it must never be one of several: it would begin a second one.
+  bool joins_only_itself() const;
+
+  void learn(const std::string& name, const node_row& row);
+  void forget(const std::string& name);
+  /// Empty: it is not known.
+  const std::string& name_of(replica_id id) const;
+  std::vector<replica_id> replicas_of(const std::string& name) const;
+  /// The links' state. Notes the addresses at which this node has reached itself.
+  std::vector<link_state> look_at_links();
+  /// Closes the links to addresses whose node has a link by its name, or is this one.
+  void drop_aliases();
+
+  void send_to_nodes(host_channel channel, const std::string& message);
+  /// Also to the addresses of cluster.join.
+  void send_to_everybody(host_channel channel, const std::string& message);
+
+  void take_report(const std::string& node, node_report report, instant now) { reports_[node] = {std::move(report), now}; }
+  /// Of the nodes that were heard of lately.
+  std::map<std::string, node_report> reports(instant now) const;
+  /// Nothing: the node has not reported yet.
+  std::optional<std::uint64_t> declaration_of(const std::string& node) const;
+
+  /// Returns the nodes whose relay was lost, perhaps with messages.
+  std::vector<std::string> update_routes(instant now);
+  const route_table& routes() const noexcept { return routes_; }
+
+ private:
+  struct received_report {
+    node_report report;
+    instant at;
+  };
+
+  const host_settings& settings_;
+  routed_links& links_;
+  std::string own_address_;
+  std::set<std::string> own_addresses_;
+  std::map<replica_id, std::string> names_;
+  std::map<std::string, std::string> addresses_;  // by name
+  std::map<std::string, received_report> reports_;
+  route_table routes_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "cluster/host/linearizable_reads.hpp"
+#include "cluster/host/shared_state.hpp"
+
+namespace crema::cluster {
+
+/// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 81). Thread-safe.
+struct read_access {
+  explicit read_access(std::uint64_t seed) : reads(seed) {}
+
+  /// Whether this node may answer a read without asking anybody. A lease that is used is renewed.
+  bool use_lease(std::int64_t now_ms) noexcept {
+    if (now_ms >= lease_until_ms) return false;
+    is_lease_wanted = true;
+    return true;
+  }
+
+  shared_state state;
+  shared_reads reads;
+  /// False: `state` is not to be read, as the shard's replicas are on other nodes, or this one is being copied anew.
+  std::atomic<bool> has_replica{true};
+  std::atomic<std::uint64_t> told_next_sequence{1};  ///< of the journal, for a node without a replica
+  std::atomic<std::uint64_t> readable_up_to{0};      ///< no reader of a leader's state has seen an entry behind it
+  std::atomic<std::uint64_t> last_question{0};       ///< that was sent to the leader itself
+  std::atomic<std::int64_t> lease_until_ms{0};
+  std::atomic<bool> is_lease_wanted{false}, is_age_wanted{false};
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,145 @@
+#include "cluster/host/replica_slot.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/directory/durable_file.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/tables/format.hpp"
+
+namespace crema::cluster {
+
+replica_slot::replica_slot(const host_settings& settings, replica_parts parts, read_access& readers)
+    : settings_(settings), parts_(std::move(parts)), readers_(readers) {
+  parts_.consensus.id = parts_.storage.new_log_id = settings_.seed | 1U;
+  readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
+  std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
+  std::ifstream(parts_.directory / storage::no_replica_file_name) >> noted_cluster_;
+  try {
+    replica_ = std::make_unique<replica>(parts_);
+  } catch (const storage::storage_error& e) {
+    if (e.code() != storage::storage_errc::format) throw;
+    // Only data of a node that stood alone begin a cluster by themselves. An empty directory may be a member's lost disk.
+    const bool is_alone = settings_.join.empty() && noted_cluster_ == 0;
+    if (is_alone && !parts_.open_state(parts_.directory)->read()->get(storage::table::meta, "format"))
+      throw std::invalid_argument(
+          "cluster.join is not set, and there are no data: it names the links of the nodes with which the cluster begins, or of some that "
+          "have begun one. A cluster of one names itself");
+    begin(is_alone ? members{{parts_.consensus.id}} : members{});
+  }
+  update_readers();
+}
+
+void replica_slot::begin(const members& who, std::string_view first_changes) {
+  make_replica(parts_, who, first_changes);
+  replica_ = std::make_unique<replica>(parts_);
+}
+
+void replica_slot::found(std::size_t voters) {
+  const auto alone = readers_.state.replacing();
+  parts_.consensus.id = replica_->id();
+  replica_.reset();
+  begin({{parts_.consensus.id}}, voters > 1 ? put_first_voters(voters) : std::string());
+}
+
+void replica_slot::renew(renewal::reason why) {
+  const auto& directory = parts_.directory;
+  const bool removed = why == renewal::reason::removed, moved = why == renewal::reason::moved;
+  const auto kept = directory / (moved ? "moved" : removed ? "removed" : "differing");
+  if (moved)
+    telemetry::log(telemetry::level::info, "a replica has moved to another node, and its data here are deleted",
+                   {{"directory", directory.string()}});
+  else if (removed)
+    telemetry::log(telemetry::level::warn,
+                   "this node was removed from the cluster; it joins again with a copy of the others' data, and its own are kept aside",
+                   {{"kept", kept.string()}});
+  else
+    telemetry::log(telemetry::level::error, "the data here are not those of the other nodes; they are kept aside, and copied anew",
+                   {{"kept", kept.string()}});
+  if (moved || news_ || settings_.placement.replicas != 0) note_no_replica();
+  applied_before_renewal_ = std::max(applied_before_renewal_, replica_->applied());
+  hide_replica();
+  readers_.reads.forget_state();
+  auto alone = readers_.state.replacing();
+  replica_.reset();
+  std::filesystem::remove_all(kept);
+  storage::make_private_directories(kept);
+  const auto log = storage::log_directory_of(directory);
+  const auto contents = storage::read_contents(directory);
+  storage::write_contents(directory, {});  // if this ends in the middle, the next start finds nothing that counts
+  storage::write_contents(kept, contents.value_or(storage::directory_contents{}));
+  storage::rename_durably(directory / storage::data_file_name, kept / storage::data_file_name);
+  storage::rename_durably(log, kept / log.filename());
+  parts_.consensus.id = parts_.storage.new_log_id += 2;
+  begin({});
+  alone.unlock();
+  if (!moved) return;
+  for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
+}
+
+bool replica_slot::has_fresh_news(instant now) const {
+  constexpr std::chrono::seconds age_max{1};  // each announcement is answered by news, at least twice a second
+  return news_ && now - news_came_at_ < age_max && replica_->agreement().status().as != role::leader;
+}
+
+consensus_status replica_slot::status(instant now) const {
+  if (!has_fresh_news(now)) return replica_->agreement().status();
+  return {news_->term, news_->leader, role::follower, news_->applied, news_->applied};
+}
+
+shard_news replica_slot::make_news() const {
+  const auto history = storage::find_history(replica_->state()).value_or("");
+  const auto now = replica_->state().read();
+  return {replica_->cluster(), replica_->agreement().status().term,
+          replica_->applied(), storage::next_sequence(*now),
+          replica_->id(),      history,
+          replica_->who(),     read_nodes(*now),
+          read_drained(*now),  settings_.placement.replicas};
+}
+
+bool replica_slot::take_news(shard_news news, instant now) {
+  if (cluster_id() != 0 && cluster_id() != news.cluster) return false;
+  if (news_ && (news.term < news_->term || news.applied < news_->applied)) return false;  // of a leader that was replaced
+  if (readers_.has_replica && has(news.who.voters, replica_->id())) return false;
+  readers_.told_next_sequence = std::max(readers_.told_next_sequence.load(), news.next_sequence);
+  news_ = std::move(news);
+  news_came_at_ = now;
+  if (cluster_id() == 0) note_no_replica();
+  update_readers();
+  return true;
+}
+
+// A read that has waited for news, or for the replica before this one, may go on in the replica here. So that counts only once it has come
+// as far as those.
+void replica_slot::update_readers() {
+  if (noted_cluster_ != 0 && replica_->cluster() != 0) {
+    storage::remove_file(parts_.directory / storage::no_replica_file_name);
+    noted_cluster_ = 0;
+  }
+  const bool votes = has(replica_->who().voters, replica_->id());
+  if (news_ && votes && replica_->applied() >= news_->applied) news_.reset();
+  const bool has_caught_up = replica_->applied() >= applied_before_renewal_;
+  if (news_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up))) return hide_replica();
+  readers_.has_replica = true;
+}
+
+// From now on, a read that was let go asks the leader.
+void replica_slot::hide_replica() {
+  if (!readers_.has_replica) return;
+  try {
+    readers_.told_next_sequence = std::max(readers_.told_next_sequence.load(), storage::next_sequence(*replica_->state().read()));
+  } catch (const storage::storage_error&) {}  // it is damaged, and that is why it goes
+  readers_.has_replica = false;
+}
+
+// Without this note, nodes that start with nothing of the shard could take it for one that has never begun, and begin it again.
+void replica_slot::note_no_replica() {
+  noted_cluster_ = cluster_id() != 0 || !news_ ? cluster_id() : news_->cluster;
+  storage::replace_file(parts_.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");
+  hide_replica();
+}
+
+}  // namespace crema::cluster

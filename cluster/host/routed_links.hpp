@@ -1,0 +1,61 @@
+// A shard's links, with a way around one that is down.
+//
+// Problem: a node that has lost only its link to the leader is of no use, though a majority reaches both. Solution: its messages go through
+// a third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
+//
+// Thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "cluster/host/host_messages.hpp"
+#include "cluster/links/links.hpp"
+
+namespace crema::cluster {
+
+using route_table = std::map<std::string, std::string>;  ///< from a node whose link is down to the one that relays
+
+class routed_links {
+ public:
+  /// Before any other call.
+  void open(std::string node, std::unique_ptr<link_port> port) {
+    node_ = std::move(node);
+    port_ = std::move(port);
+  }
+  link_port& port() const noexcept { return *port_; }
+
+  /// False: it is lost.
+  bool send(const std::string& node, host_channel channel, std::string message) {
+    std::unique_lock lock(mutex_);
+    const auto route = routes_.find(node);
+    const auto via = route == routes_.end() ? std::string() : route->second;
+    lock.unlock();
+    if (via.empty()) return port_->send(node, channel, std::move(message));
+    return port_->send(via, relay_channel, encode(relayed_message{node_, node, channel, message}));
+  }
+  void set_routes(route_table routes) {
+    const std::lock_guard lock(mutex_);
+    routes_ = std::move(routes);
+  }
+  /// Other nodes, directly or by a relay.
+  std::vector<std::string> reachable() const {
+    std::vector<std::string> nodes;
+    const auto all = port_->state();
+    const std::lock_guard lock(mutex_);
+    for (const auto& l : all)
+      if ((l.up && l.node == l.answers_as) || routes_.contains(l.node)) nodes.push_back(l.node);
+    return nodes;
+  }
+
+ private:
+  std::string node_;
+  mutable std::mutex mutex_;  // the links' thread takes it, so they are not called under it
+  route_table routes_;
+  std::unique_ptr<link_port> port_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,259 @@
+#include "cluster/host/shard_machine.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/process/wake_batch.hpp"
+#include "base/telemetry/log.hpp"
+#include "storage/directory/data_directory.hpp"
+#include "storage/directory/durable_file.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follower gives up its leader
+constexpr std::uint64_t maintenance_ticks = 10;
+
+// Shards that tick together share wake-ups and writes.
+instant tick_after(instant t) { return t + shard_machine::tick_every - t.time_since_epoch() % shard_machine::tick_every; }
+
+}  // namespace
+
+shard_machine::shard_machine(host_settings settings, ports p)
+    : settings_(std::move(settings)),
+      ports_(std::move(p)),
+      replica_(settings_, wire_replica(), ports_.readers),
+      peers_(settings_, ports_.links),
+      members_(settings_.placement) {
+  status_.view.cluster = settings_.cluster;
+  status_.view.node = settings_.node;
+  if (settings_.is_one_of_several) status_.view.shard = settings_.placement.shard;
+  if (replica_.cluster_id() == 0) founding_.emplace(settings_.node, settings_.join);
+}
+
+replica_parts shard_machine::wire_replica() {
+  auto r = settings_.replica;
+  r.order = &ports_.commits;
+  r.consensus.seed = settings_.seed;
+  r.consensus.heartbeat_ticks = heartbeat_ticks;
+  r.send = [this](const outgoing& o) { send_raft(o); };
+  r.on_read = [this](const read_state& s) {
+    lease_.answered(s.read);
+    ports_.readers.reads.answer(s.read, s.index);
+    if (replica_->who().voters.size() == 1) steps_again_ = true;  // no message of another voter begins the step that lets the reads go on
+  };
+  r.on_applying = [this](std::uint64_t index) { ports_.readers.readable_up_to = index; };
+  r.on_applied = [this](std::string_view changes) {
+    constexpr std::uint64_t catches_up_from = 100;  // entries behind: nobody waits for its digest
+    pacing_.applied(changes.size(), replica_->is_ready_to_lead());
+    if (asks_for_digest(changes) && replica_->agreement().status().committed <= replica_->applied() + catches_up_from)
+      comparison_.hash(*replica_->state().read(), replica_->id());
+  };
+  return r;
+}
+
+void shard_machine::start(instant now) {
+  now_ = now;
+  next_tick_ = tick_after(now);
+  check_declaration();
+  ports_.links.port().set_cluster(replica_.cluster_id());
+  peers_.start();
+  update_nodes();
+  publish();
+}
+
+instant shard_machine::step(std::vector<input::any> inputs, instant now) {
+  now_ = now;
+  // A tick by itself syncs nothing, unless it is one for maintenance. So what it sends can wait for its end.
+  std::optional<process::wake_batch> together;
+  if (inputs.empty() && (ticks_ + 1) % maintenance_ticks != 0) together.emplace();
+  for (auto& one : inputs) std::visit([this](auto& i) { this->take(i); }, one);
+  if (now >= next_tick_) tick();
+  replica_->advance();
+  pacing_.end_round();
+  if (now >= pacing_.notices_due_at()) send_notices();
+  replica_.update_readers();
+  await_first_voters();
+  advance_hand_over();
+  answer_probe();
+  auto& readers = ports_.readers;
+  const auto readable = readers.has_replica ? replica_->applied() : replica_.news() ? replica_.news()->applied : 0;
+  readers.reads.close(now, to_ms(now));
+  {
+    const process::wake_batch answers;
+    readers.reads.advance([this](std::uint64_t n) { return ask_who_leads(n); }, now, readable);
+  }
+  replica_->advance();
+  publish();
+  tell_news();
+  advance_leaving();
+  return std::exchange(steps_again_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
+}
+
+void shard_machine::tick() {
+  auto& readers = ports_.readers;
+  const auto nobody_waits = [](const std::optional<rejection>&) {};
+  replica_->tick();
+  const auto sent_before = raft_messages_;
+  replica_->advance();
+  const bool has_beaten = raft_messages_ != sent_before || replica_->who().voters.size() == 1;
+  if (++ticks_ % 2 == 0) ports_.tick_door();
+  if (founding_ && ticks_ % 2 == 0) seek_cluster();
+  if (ticks_ % 4 == 0) announce();
+  if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
+  if (ticks_ % maintenance_ticks == 0) {
+    const process::wake_batch reports;
+    check_declaration();
+    if (keeps_lead()) members_.retire_replica(*replica_, now_);
+    if (settings_.remove_after.count() > 0) members_.remove_silent(*replica_, settings_.join, settings_.remove_after, now_);
+    update_nodes();
+    update_routes();
+    report();
+    improve_lead();
+    compare_states();
+    replica_->state().make_room();
+    if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);
+  }
+  const bool skips_one = replica_->applied() == 0 && replica_.has_fresh_news(now_) && ticks_ % 2 == 0;  // without a replica, Raft is idle
+  if (skips_one) ++ticks_;
+  next_tick_ = tick_after(skips_one ? now_ + tick_every : now_);
+}
+
+void shard_machine::publish() {
+  ports_.links.port().set_cluster(replica_.cluster_id());
+  const auto& news = replica_.news();
+  auto& view = status_.view;
+  view.agreement = replica_.status(now_);
+  view.applied = news ? news->applied : replica_->applied();
+  view.who = news ? news->who : replica_->who();
+  view.replicas = news ? news->replicas : settings_.placement.replicas;
+  status_.takes_requests = takes_requests();
+  update_lead();
+  const auto lease_until_ms = status_.lead.is_here ? lease_.until_ms(view.agreement.term) : 0;
+  invariants_.check({replica_->id(), replica_->agreement().status(), replica_->applied(), status_.lead.is_here, has_actors_,
+                     lease_until_ms > to_ms(now_), ports_.readers.has_replica});
+  ports_.readers.lease_until_ms = lease_until_ms;
+  ports_.publish(status_);
+}
+
+std::string shard_machine::leader_name() const {
+  const auto& name = peers_.name_of(replica_.status(now_).leader);
+  return name == settings_.node ? std::string() : name;
+}
+
+void shard_machine::take(input::message& m) try {
+  switch (m.channel) {
+    case raft_channel: return on_raft(m.node, m.bytes, false);
+    case raft_with_state_channel: return on_raft(m.node, m.bytes, true);
+    case founding_channel: return on_founding(decode<founding_message>(m.bytes));
+    case membership_channel: return consider(decode<announcement>(m.bytes));
+    case report_channel: return on_report(m.node, decode<node_report>(m.bytes));
+    case renewal_channel: return renew(decode<renewal>(m.bytes));
+    case read_channel: return on_read(m.node, decode<std::uint64_t>(m.bytes));
+    case news_channel: return on_news(decode<shard_news>(m.bytes));
+    case probe_channel: probe_ = decode<lead_probe>(m.bytes); return;
+    case probe_answer_channel:
+      if (hand_over_) hand_over_->transfer.take_answer(decode<probe_answer>(m.bytes), now_);
+      return;
+    default: return ports_.to_door(m);
+  }
+} catch (const decode_error& e) { log_undecodable(m.node, e); }
+
+void shard_machine::take(input::link_down& l) {
+  ports_.on_loss(l.node);
+  for (const auto id : peers_.replicas_of(l.node)) {
+    replica_->agreement().report_unreachable(id);
+    if (hand_over_) hand_over_->transfer.drop(id);
+  }
+  update_routes();
+}
+
+void shard_machine::take(input::send_failed& f) { replica_->agreement().report_unreachable(f.to); }
+
+void shard_machine::take(input::snapshot_arrived& s) {
+  const auto incoming = settings_.replica.directory / "incoming";
+  storage::make_private_directories(incoming);
+  storage::rename_durably(s.file, incoming / storage::data_file_name);
+}
+
+void shard_machine::take(input::snapshot_sent& s) {
+  if (s.offer.empty()) yield_to_relay_of(peers_.name_of(s.to));
+  replica_->agreement().report_snapshot(s.to, !s.offer.empty() && send(peers_.name_of(s.to), raft_with_state_channel, std::move(s.offer)));
+}
+
+void shard_machine::take(input::proposal& p) { replica_->propose(p.changes, std::move(p.done), p.term); }
+
+void shard_machine::take(input::lead_question& q) {
+  ask_majority([this, q](const std::optional<rejection>& why) {
+    const auto raft = replica_->agreement().status();
+    const bool leads = raft.as == role::leader && raft.term == q.term;
+    q.done(leads && why ? std::nullopt : std::optional(leads));
+  });
+}
+
+void shard_machine::on_raft(const std::string& node, std::string_view message, bool with_state) {
+  const auto e = decode<envelope>(message);
+  peers_.learn(node, e.from);
+  members_.hear(e.from.replica, now_);
+  if (!with_state) return replica_->receive(e.payload);
+  // Actors that still end write to the present state. The leader will offer one again.
+  if (has_actors_) return;
+  // The state that came takes the place of the present one at once, before yet another comes; and nobody may be reading that.
+  const auto alone = ports_.readers.state.replacing();
+  replica_->receive(e.payload, settings_.replica.directory / "incoming", e.snapshot);
+  replica_->advance();
+}
+
+void shard_machine::send_raft(const outgoing& o) {
+  ++raft_messages_;
+  const auto to = o.what.to;
+  const auto& node = peers_.name_of(to);
+  if (node.empty()) return ports_.post(input::send_failed{to});
+  auto bytes = encode(envelope{own_row(), o.what.snapshot, o.what.payload});
+  if (o.state.empty() && pacing_.may_hold(o.what.payload.size())) return pacing_.hold({node, std::move(bytes)}, now_);
+  const process::wake_batch together;
+  send_notices();
+  if (o.state.empty()) {
+    if (!send(node, raft_channel, std::move(bytes))) ports_.post(input::send_failed{to});
+    return;
+  }
+  ports_.links.port().send_file(node, o.state / storage::data_file_name, "state",
+                                [post = ports_.post, to, offer = std::move(bytes)](const std::string& error) {
+                                  post(input::snapshot_sent{to, error.empty() ? offer : std::string()});
+                                });
+}
+
+void shard_machine::send_notices() {
+  for (auto& [node, message] : pacing_.take_notices()) send(node, raft_channel, std::move(message));
+}
+
+// A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
+bool shard_machine::ask_who_leads(std::uint64_t question) {
+  auto& agreement = replica_->agreement();
+  const auto leader = leader_name();
+  if (!leader.empty() && (ports_.readers.last_question.exchange(question) != question || !ports_.readers.has_replica))
+    return send(leader, read_channel, encode(question));
+  lease_.asked(question, agreement.status().term, to_ms(now_));
+  return agreement.read_index(question);
+}
+
+void shard_machine::on_read(const std::string& node, std::uint64_t question) {
+  const auto answer = [this, node, question](const std::optional<rejection>& why) {
+    if (why || !replica_->is_ready_to_lead()) return;  // a replica that has begun anew meanwhile would tell index 0
+    if (!status_.view.is_voter(node)) tell_news_to(node);
+    send(node, read_channel, encode(question, replica_->applied()));
+  };
+  if (!replica_->is_ready_to_lead()) return;  // it will ask again
+  ports_.readers.is_lease_wanted = true;
+  if (ports_.readers.use_lease(to_ms(now_))) return answer(std::nullopt);
+  ask_majority(answer);
+}
+
+void shard_machine::ask_majority(read_handler go) {
+  ports_.readers.reads.gather([this, go = std::move(go)](const std::optional<rejection>& why) {
+    ports_.post(input::majority_answer{go, why});
+  });
+}
+
+}  // namespace crema::cluster

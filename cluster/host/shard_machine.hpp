@@ -1,0 +1,243 @@
+// All that a node decides about one shard, as a state machine: inputs and the time go in, and effects come out through its ports. It has
+// no thread, lock, clock or socket; shard_host runs it.
+//
+// Where no node has a cluster, one of them begins it (membership.hpp). A node that is no member announces itself until the leader has made
+// it one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no
+// leader, announces itself, too, and is told to come back as a new replica.
+//
+// A leader notes its declaration in the data before its actors start. So a node with another declaration than the stored one hands the
+// lead on, as long as a voter with the stored one is up. A node that cannot read the stored declaration stops (ADR 93).
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "cluster/host/cluster_status.hpp"
+#include "cluster/host/invariants.hpp"
+#include "cluster/host/leader_lease.hpp"
+#include "cluster/host/leader_pacing.hpp"
+#include "cluster/host/leader_transfer.hpp"
+#include "cluster/host/peer_table.hpp"
+#include "cluster/host/replica_slot.hpp"
+
+namespace crema::cluster {
+
+/// Where commands are to go, and whether the actors are to run here.
+struct lead_state {
+  std::uint64_t term = 0;
+  std::string node;         ///< the leader; empty: none is known
+  bool is_here = false;     ///< this one leads, and is ready
+  bool hands_over = false;  ///< this one can still commit, so its actors may finish what they have
+  friend bool operator==(const lead_state&, const lead_state&) = default;
+};
+
+/// What others see of the machine after a step.
+struct shard_status {
+  cluster_view view;  ///< without links
+  lead_state lead;
+  std::uint64_t lead_version = 0;  ///< counts the changes of `lead`
+  std::string told_history;        ///< by the leader, to a node without a replica
+  bool takes_requests = false;     ///< as of door_host
+  std::uint64_t revision = 0;      ///< grows when more changes than update() always copies
+
+  /// Most steps only advance the log.
+  void update(const shard_status& next) {
+    if (revision != next.revision || lead_version != next.lead_version) *this = next;
+    view.agreement = next.view.agreement;
+    view.applied = next.view.applied;
+    view.who = next.view.who;
+    view.replicas = next.view.replicas;
+    takes_requests = next.takes_requests;
+  }
+};
+
+namespace input {
+struct message {
+  std::string node;
+  std::uint32_t channel = 0;
+  std::string bytes;
+};
+struct link_down {
+  std::string node;
+};
+struct send_failed {
+  replica_id to = 0;
+};
+struct snapshot_arrived {
+  std::filesystem::path file;
+};
+struct snapshot_sent {
+  replica_id to = 0;
+  std::string offer;  ///< the message that follows it; empty: it did not arrive
+};
+struct proposal {
+  std::string_view changes;  ///< valid until `done` is called
+  std::uint64_t term = 0;
+  std::function<void(proposal_result)> done;
+};
+/// Does this node still lead in the term? Nothing: no majority has answered.
+struct lead_question {
+  std::uint64_t term = 0;
+  std::function<void(std::optional<bool>)> done;
+};
+struct majority_answer {
+  read_handler go;
+  std::optional<rejection> why;
+};
+struct change {
+  std::string node;
+  node_change what = node_change::lead;
+  membership::answer done;
+};
+struct step_down {};
+struct actors_ended {
+  std::uint64_t lead_version = 0;
+};
+/// The node stops. `done`: its actors have ended, and another node leads if any can.
+struct leave {
+  std::function<void()> done;
+};
+using any = std::variant<message, link_down, send_failed, snapshot_arrived, snapshot_sent, proposal, lead_question, majority_answer, change,
+                         step_down, actors_ended, leave>;
+}  // namespace input
+
+class shard_machine {
+ public:
+  static constexpr std::chrono::milliseconds tick_every{50};
+
+  struct ports {
+    routed_links& links;
+    read_access& readers;
+    storage::commit_order& commits;        ///< of the actors: they come back as proposals
+    std::function<void(input::any)> post;  ///< for a later step; called on any thread
+    std::function<void(const shard_status&)> publish;
+    std::function<void(const input::message&)> to_door;  ///< what is not for the machine. Throws decode_error
+    std::function<void()> tick_door;
+    std::function<void(const std::string& node)> on_loss;  ///< messages to this node may be lost
+    std::function<resource_usage()> usage;
+  };
+
+  /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument.
+  shard_machine(host_settings settings, ports p);
+  shard_machine(const shard_machine&) = delete;
+  shard_machine& operator=(const shard_machine&) = delete;
+
+  const host_settings& settings() const noexcept { return settings_; }
+  /// Once the links are open. Throws as the constructor does.
+  void start(instant now);
+  /// `now` was read after the inputs came. Returns when the next step is due. After an exception, the node must stop.
+  instant step(std::vector<input::any> inputs, instant now);
+
+ private:
+  struct hand_over {
+    leader_transfer transfer;
+    membership::answer done;
+  };
+
+  // Raft and reads: shard_machine.cpp
+  replica_parts wire_replica();
+  void take(input::message& m);
+  void take(input::link_down& l);
+  void take(input::send_failed& f);
+  void take(input::snapshot_arrived& s);
+  void take(input::snapshot_sent& s);
+  void take(input::proposal& p);
+  void take(input::lead_question& q);
+  static void take(input::majority_answer& a) { a.go(a.why); }
+  void tick();
+  void publish();
+  void on_raft(const std::string& node, std::string_view message, bool with_state);
+  void send_raft(const outgoing& o);
+  void send_notices();
+  void on_read(const std::string& node, std::uint64_t question);
+  bool ask_who_leads(std::uint64_t question);
+  /// Calls `go` in a later step, once a majority has confirmed the leader.
+  void ask_majority(read_handler go);
+  bool send(const std::string& node, host_channel channel, std::string message) {
+    return ports_.links.send(node, channel, std::move(message));
+  }
+  node_row own_row() const { return {replica_->id(), peers_.own_address()}; }
+  /// Empty: none is known, or it is this one.
+  std::string leader_name() const;
+
+  // Founding, members, news and digests: shard_machine_members.cpp
+  void take(input::change& c);
+  void seek_cluster();
+  void on_founding(const founding_message& m);
+  void await_first_voters();
+  void refuse_second_cluster() const;
+  void announce();
+  void consider(const announcement& a);
+  void report();
+  void on_report(const std::string& node, node_report r);
+  void update_routes();
+  void update_nodes();
+  bool takes_requests();
+  void compare_states();
+  void renew(const renewal& r);
+  void tell_news();
+  void tell_news_to(const std::string& node);
+  void on_news(shard_news news);
+  void check_declaration();
+
+  // Who leads: shard_machine_lead.cpp
+  void take(input::step_down& s);
+  void take(input::actors_ended& e);
+  void take(input::leave& l);
+  void update_lead();
+  void advance_leaving();
+  void improve_lead();
+  void yield_to_relay_of(const std::string& node);
+  bool reaches_as_many(const std::string& node) const;
+  bool defers_to_stored_declaration();
+  result<replica_id> candidate(const std::string& node) const;
+  std::vector<replica_id> candidates() const;
+  void begin_hand_over(
+      std::vector<replica_id> candidates, membership::answer done = [](const std::optional<rejection>&) {});
+  void advance_hand_over();
+  void answer_probe();
+  bool reaches_majority() const;
+  /// It is ready to lead, and has chosen no successor.
+  bool keeps_lead() const { return replica_->is_ready_to_lead() && !on_left_ && !(hand_over_ && hand_over_->transfer.successor() != 0); }
+
+  const host_settings settings_;
+  const ports ports_;
+  replica_slot replica_;
+  peer_table peers_;
+  membership members_;
+  state_comparison comparison_;
+  leader_lease lease_;
+  leader_pacing pacing_;
+  invariants invariants_;
+  shard_status status_;
+
+  instant now_, next_tick_;
+  std::uint64_t ticks_ = 0, raft_messages_ = 0;  // so far
+  bool steps_again_ = false;                     // at once
+
+  std::optional<founding> founding_;                  // until it knows of a cluster
+  bool is_forming_ = true;                            // the cluster's first nodes do not all vote yet, or this node cannot tell
+  bool has_formed_ = false;                           // as this node's own state says
+  std::uint64_t formed_in_term_ = 0;                  // in which this node proposed that the first voters are complete
+  bool has_done_its_part_ = false;                    // once, since it started
+  std::string turned_away_;                           // the last node that could not join
+  std::optional<std::uint64_t> checked_declaration_;  // the stored one that this node's was last checked against
+
+  bool has_actors_ = false;  // from the step that asks for them until they have ended
+  std::optional<hand_over> hand_over_;
+  std::optional<lead_probe> probe_;  // of the leader, until this replica has come as far
+  instant acts_since_;
+  instant improves_lead_at_;          // not before
+  std::uint64_t deferring_term_ = 0;  // the last one in which this node was elected …
+  instant defers_until_;              // … and how long it leaves the lead to a node of the stored declaration
+  std::function<void()> on_left_;     // set: the node stops
+  bool has_retried_leaving_ = false;
+};
+
+}  // namespace crema::cluster

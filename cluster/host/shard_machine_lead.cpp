@@ -1,0 +1,171 @@
+// The part of shard_machine that sees to the lead: when the actors run here, and when another node is to take over.
+#include <algorithm>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "cluster/host/shard_machine.hpp"
+#include "storage/tables/stored_schema.hpp"
+
+namespace crema::cluster {
+
+namespace {
+
+constexpr std::chrono::seconds spread_after{2};   // a leader's beginning
+constexpr std::chrono::seconds retry_after{10};   // a hand-over that stopped the actors in vain
+constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command meanwhile
+
+}  // namespace
+
+void shard_machine::update_lead() {
+  const bool is_here = keeps_lead() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration();
+  lead_state lead{status_.view.agreement.term, is_here ? settings_.node : leader_name(), is_here, !is_here && replica_->is_ready_to_lead()};
+  if (lead == status_.lead) return;
+  status_.lead = std::move(lead);
+  ++status_.lead_version;
+  if (!is_here) return;
+  has_actors_ = true;
+  acts_since_ = now_;
+}
+
+void shard_machine::take(input::actors_ended& e) {
+  if (e.lead_version == status_.lead_version) has_actors_ = false;
+}
+
+void shard_machine::take(input::step_down& /*s*/) {
+  if (keeps_lead()) begin_hand_over(candidates());
+}
+
+void shard_machine::take(input::leave& l) {
+  on_left_ = std::move(l.done);
+  report();  // or a node of another version would wait to hand the lead back
+  send(leader_name(), probe_answer_channel, encode(probe_answer{replica_->id(), status_.lead.term, 0, false}));  // it may have accepted
+  if (replica_->is_ready_to_lead() && !(hand_over_ && hand_over_->transfer.successor() != 0)) begin_hand_over(candidates());
+}
+
+// It may have been elected meanwhile, or its first successor has failed.
+void shard_machine::advance_leaving() {
+  if (!on_left_ || has_actors_ || hand_over_) return;
+  if (replica_->agreement().status().as == role::leader && !std::exchange(has_retried_leaving_, true)) {
+    steps_again_ = true;
+    return begin_hand_over(candidates());
+  }
+  std::exchange(on_left_, [] {})();
+}
+
+// A copy of the state is not relayed, so the relay node is the better leader.
+void shard_machine::yield_to_relay_of(const std::string& node) {
+  const auto route = peers_.routes().find(node);
+  if (route == peers_.routes().end() || !keeps_lead() || hand_over_ || now_ < improves_lead_at_ || !reaches_as_many(route->second)) return;
+  if (const auto next = candidate(route->second)) begin_hand_over({*next});
+}
+
+// Directly. A lead that moves by itself never loses a link, so it cannot go round in circles.
+bool shard_machine::reaches_as_many(const std::string& node) const {
+  const auto& reports = status_.view.reports;
+  const auto own = reports.find(settings_.node), other = reports.find(node);
+  return own != reports.end() && other != reports.end() &&
+         std::ranges::all_of(own->second.reaches, [&](const auto& n) { return n == node || other->second.reaches.contains(n); });
+}
+
+// To a node that can lead better than this one, or that ought to.
+void shard_machine::improve_lead() {
+  if (!status_.lead.is_here || !keeps_lead() || hand_over_ || now_ < improves_lead_at_) return;
+  const auto& view = status_.view;
+  if (!replica_->state().has_room())
+    return begin_hand_over(candidates(), [](const std::optional<rejection>& why) {
+      if (!why)
+        telemetry::log(telemetry::level::warn, "this node's disk has no room for changes, so another node takes the lead; make room on it");
+    });
+  if (view.drained.contains(settings_.node)) return begin_hand_over(candidates());
+  if (!settings_.is_one_of_several || now_ - acts_since_ < spread_after) return;
+  const auto placed = settings_.placement.among(view.nodes, view.drained);
+  if (placed.empty() || placed.front() == settings_.node || !reaches_as_many(placed.front())) return;
+  if (const auto next = candidate(placed.front())) begin_hand_over({*next});
+}
+
+result<replica_id> shard_machine::candidate(const std::string& node) const {
+  auto id = members_.heir(*replica_, node, now_);
+  if (id && peers_.declaration_of(node).value_or(settings_.declaration) != settings_.declaration)
+    return rejection::conflict("The node '" + node + "' has another declaration. It leads once no node with the present one is up.");
+  return id;
+}
+
+// Those with the stored declaration, if there are any: another would hand the lead on again.
+std::vector<replica_id> shard_machine::candidates() const {
+  const auto stored = storage::stored_digest(*replica_->state().read());
+  std::vector<replica_id> alike, others;
+  for (const auto& node : ports_.links.reachable())
+    if (const auto id = members_.heir(*replica_, node, now_)) (peers_.declaration_of(node) == stored ? alike : others).push_back(*id);
+  return alike.empty() ? others : alike;
+}
+
+// Of a leader that is ready.
+bool shard_machine::defers_to_stored_declaration() {
+  if (const auto term = replica_->agreement().status().term; std::exchange(deferring_term_, term) != term)
+    defers_until_ = now_ + deferral_max;
+  if (now_ >= defers_until_) return false;
+  const auto stored = storage::stored_digest(*replica_->state().read());
+  bool is_awaited = false;
+  std::vector<replica_id> alike;
+  if (stored != 0 && settings_.declaration != 0 && stored != settings_.declaration)
+    for (const auto& node : ports_.links.reachable()) {
+      if (!status_.view.is_voter(node) || status_.view.drained.contains(node)) continue;
+      const auto declared = peers_.declaration_of(node);
+      is_awaited = is_awaited || declared.value_or(stored) == stored;
+      if (const auto id = members_.heir(*replica_, node, now_); id && declared == stored) alike.push_back(*id);
+    }
+  if (!alike.empty() && !hand_over_) begin_hand_over(std::move(alike));
+  if (!is_awaited) defers_until_ = now_;
+  return is_awaited;
+}
+
+// It takes the place of one that is still probing.
+void shard_machine::begin_hand_over(std::vector<replica_id> candidates, membership::answer done) {
+  if (hand_over_) hand_over_->done(rejection::conflict("Another hand-over has begun meanwhile; ask again."));
+  const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_every;
+  hand_over_ = {{std::move(candidates), replica_->agreement().status().term, now_, raft_gives_up}, std::move(done)};
+}
+
+void shard_machine::advance_hand_over() {
+  if (!hand_over_) return;
+  auto& transfer = hand_over_->transfer;
+  const auto raft = replica_->agreement().status();
+  switch (transfer.step(raft, has_actors_, now_)) {
+    case leader_transfer::action::wait: return;
+    case leader_transfer::action::probe:
+      for (const auto id : transfer.candidates())
+        send(peers_.name_of(id), probe_channel, encode(lead_probe{raft.term, transfer.probe(), replica_->applied()}));
+      return;
+    case leader_transfer::action::ask_raft:
+      ports_.readers.lease_until_ms = 0;
+      lease_.handed_over(raft.term);
+      return replica_->agreement().transfer_to(transfer.successor());
+    case leader_transfer::action::finish: break;
+  }
+  const auto over = std::exchange(hand_over_, std::nullopt);
+  if (over->transfer.failure() && over->transfer.successor() != 0) {
+    improves_lead_at_ = now_ + retry_after;
+    replica_->agreement().transfer_to(replica_->id());  // cancels it, if Raft has missed ticks and still refuses proposals
+  }
+  over->done(over->transfer.failure());
+}
+
+void shard_machine::answer_probe() {
+  if (!probe_) return;
+  const bool accepts = !on_left_ && replica_->state().has_room();
+  if (replica_->agreement().status().term != probe_->term) return probe_.reset();
+  if (accepts && replica_->applied() < probe_->applied) return;
+  if (!accepts || reaches_majority())
+    send(leader_name(), probe_answer_channel, encode(probe_answer{replica_->id(), probe_->term, probe_->number, accepts}));
+  probe_.reset();
+}
+
+// In both directions: it needs their votes.
+bool shard_machine::reaches_majority() const {
+  const auto& view = status_.view;
+  const auto leader = leader_name();
+  const auto is_in_touch = [&](const std::string& node) { return node == leader || (view.is_voter(node) && view.reports.contains(node)); };
+  return 1 + std::ranges::count_if(ports_.links.reachable(), is_in_touch) > std::ssize(view.who.voters) / 2;
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,245 @@
+// The part of shard_machine that sees to the members: how a cluster begins, which nodes join, what they are told, and whether all have the
+// same data.
+#include <algorithm>
+#include <utility>
+
+#include "base/telemetry/log.hpp"
+#include "cluster/host/shard_machine.hpp"
+#include "storage/tables/stored_schema.hpp"
+
+namespace crema::cluster {
+
+// All nodes were told of each other, or hear of each other here.
+void shard_machine::seek_cluster() {
+  bool there_is_one = replica_.cluster_id() != 0;
+  for (const auto& l : peers_.look_at_links()) {
+    if (!l.answers_as.empty()) founding_->meet(l.address, l.answers_as);
+    there_is_one = there_is_one || l.cluster_id != 0;
+  }
+  if (there_is_one) return founding_.reset();
+  if (founding_->is_founder(now_)) {
+    const auto founders = peers_.joins_only_itself() ? 1 : founding_->word(now_).knows.size();
+    const auto replicas = settings_.placement.replicas;
+    replica_.found(replicas == 0 ? founders : std::min<std::size_t>(founders, replicas));
+    telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", settings_.node}});
+    return founding_.reset();
+  }
+  peers_.send_to_everybody(founding_channel, encode(founding_message{settings_.node, own_row(), founding_->word(now_)}));
+  if (ticks_ % 200 == 0)
+    for (const auto& address : founding_->silent(now_))
+      telemetry::log(telemetry::level::info, "the cluster begins once all nodes of cluster.join are there", {{"missing", address}});
+}
+
+void shard_machine::on_founding(const founding_message& m) {
+  if (m.name == settings_.node) return;
+  peers_.learn(m.name, m.row);
+  if (replica_.cluster_id() != 0) {
+    if (!m.word.knows.empty()) send(m.name, founding_channel, encode(founding_message{settings_.node, own_row(), {}}));
+  } else if (founding_ && m.word.knows.empty()) {
+    founding_.reset();
+  } else if (founding_) {
+    founding_->meet(m.row.address, m.name);
+    founding_->hear(m.name, m.word, now_);
+  }
+}
+
+// The founder is the only voter at first. No actors run before the others vote, so nothing is acknowledged with one copy.
+void shard_machine::await_first_voters() {
+  if (has_formed_ || replica_.cluster_id() == 0) return;
+  const bool has_state = replica_->cluster() != 0;
+  const auto wanted = has_state ? read_first_voters(*replica_->state().read()) : std::nullopt;
+  is_forming_ = wanted.has_value();
+  has_formed_ = has_state && !wanted;
+  if (!wanted || replica_->who().voters.size() < *wanted || !replica_->is_ready_to_lead()) return;
+  if (const auto term = replica_->agreement().status().term; std::exchange(formed_in_term_, term) != term)
+    replica_->propose(put_first_voters(std::nullopt), [](proposal_result) {});
+}
+
+void shard_machine::refuse_second_cluster() const {
+  if (const auto nodes = status_.view.nodes.size(); nodes > 1 && peers_.joins_only_itself())
+    throw std::invalid_argument("cluster.join names only this node, but its cluster has " + std::to_string(nodes) +
+                                " nodes. After losing its disk, it would begin a second cluster. Name all nodes in cluster.join");
+}
+
+void shard_machine::announce() {
+  const auto own = own_row();
+  const bool is_voter =
+      ports_.readers.has_replica && has(replica_->who().voters, own.replica) && read_nodes(*replica_)[settings_.node] == own;
+  // One that hears of no leader may have been removed while it was away: its own copy does not tell.
+  if (is_voter && replica_->agreement().status().leader != 0) return;
+  // One that has no replica, and is not to get one, only keeps its news fresh.
+  if (ticks_ % 8 != 0 && replica_.has_fresh_news(now_) && replica_->applied() == 0 && !is_member(replica_.news()->who, own.replica)) return;
+  const announcement a{settings_.node, own, replica_->applied()};
+  if (replica_->is_ready_to_lead()) return consider(a);
+  if (const auto leader = leader_name(); !leader.empty() && send(leader, membership_channel, encode(a))) return;
+  peers_.send_to_everybody(membership_channel, encode(a));
+}
+
+void shard_machine::consider(const announcement& a) {
+  if (a.name != settings_.node && peers_.joins_only_itself()) {
+    if (std::exchange(turned_away_, a.name) != a.name)
+      telemetry::log(telemetry::level::error,
+                     "a node cannot join, as cluster.join names only this node; restart this one with the addresses of all nodes",
+                     {{"node", a.name}});
+    return;
+  }
+  peers_.learn(a.name, a.row);
+  if (!replica_->is_ready_to_lead()) {
+    if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
+    return;
+  }
+  tell_news_to(a.name);
+  if (members_.consider(*replica_, a, now_)) return;
+  // It will put its data aside, so this must not be the word of a leader that was replaced without knowing. A majority confirms it first.
+  ask_majority([this, a](const std::optional<rejection>& why) {
+    if (why || !replica_->is_ready_to_lead() || is_member(replica_->who(), a.row.replica)) return;
+    const bool has_moved = settings_.placement.replicas != 0 && read_nodes(*replica_)[a.name].replica == a.row.replica;
+    send(a.name, renewal_channel, encode(renewal{a.row.replica, has_moved ? renewal::reason::moved : renewal::reason::removed}));
+  });
+}
+
+void shard_machine::take(input::change& c) {
+  if (!keeps_lead()) return c.done(rejection::stopped("This node does not lead any more; ask again."));
+  switch (c.what) {
+    case node_change::remove: return members_.remove(*replica_, c.node, now_, c.done);
+    case node_change::drain: return membership::drain(*replica_, c.node, true, c.done);
+    case node_change::add: return membership::drain(*replica_, c.node, false, c.done);
+    case node_change::lead: break;
+  }
+  const auto next = candidate(c.node);
+  if (!next) return c.done(next.why());
+  if (*next == replica_->id()) return c.done(std::nullopt);
+  begin_hand_over({*next}, std::move(c.done));
+}
+
+void shard_machine::report() {
+  const auto usage = ports_.usage();
+  node_report own{.version = settings_.version,
+                  .up_ms = static_cast<std::uint64_t>(to_ms(now_)),
+                  .load_permille = usage.load_permille,
+                  .disk_free_bytes = usage.disk_free_bytes,
+                  .applied = replica_->applied(),
+                  .piece = comparison_.digest(),
+                  .has_room = replica_->state().has_room(),
+                  .declaration = on_left_ ? 0 : settings_.declaration};
+  for (const auto& l : ports_.links.port().state())
+    if (l.up && l.node == l.answers_as) own.reaches.insert(l.node);
+  if (!replica_.news() || settings_.placement.shard == 0 || replica_->applied() != 0)  // else it adds nothing to what the first shard tells
+    peers_.send_to_nodes(report_channel, encode(own));
+  on_report(settings_.node, std::move(own));
+  status_.view.reports = peers_.reports(now_);
+}
+
+void shard_machine::on_report(const std::string& node, node_report r) {
+  members_.note_room(node, r.has_room);
+  status_.view.reports[node] = r;
+  ++status_.revision;
+  peers_.take_report(node, std::move(r), now_);
+}
+
+void shard_machine::update_routes() {
+  for (const auto& node : peers_.update_routes(now_)) ports_.on_loss(node);
+  status_.view.relays = peers_.routes();
+  ++status_.revision;
+}
+
+void shard_machine::update_nodes() {
+  ++status_.revision;
+  auto& view = status_.view;
+  const auto& news = replica_.news();
+  const auto state = replica_->state().read();
+  auto nodes = news ? news->nodes : read_nodes(*state);
+  // What was known before may be old: a node that has moved says so itself, before a leader can write it down.
+  for (const auto& [name, row] : nodes)
+    if (const auto before = view.nodes.find(name); before == view.nodes.end() || before->second != row) peers_.learn(name, row);
+  if (!founding_) peers_.drop_aliases();
+  // One that begins anew reaches the others as its old state knew them, until it has theirs.
+  if (replica_->cluster() == 0 && !news) return;
+  for (const auto& [name, row] : view.nodes)
+    if (!nodes.contains(name)) peers_.forget(name);
+  view.nodes = std::move(nodes);
+  view.drained = news ? news->drained : read_drained(*state);
+  refuse_second_cluster();
+}
+
+bool shard_machine::takes_requests() {
+  const auto& view = status_.view;
+  const auto own = view.nodes.find(settings_.node);
+  if (is_forming_ || own == view.nodes.end() || view.drained.contains(settings_.node)) return false;
+  const bool votes = view.is_voter(settings_.node);
+  if (view.replicas == 0) return votes;
+  if (has_done_its_part_) return true;
+  // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
+  const auto placed = replica_placement{settings_.placement.shard, view.replicas}.among(view.nodes, view.drained);
+  const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
+  const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, settings_.node) > 0;
+  return has_done_its_part_ = own->second.address == peers_.own_address() && (votes ? ports_.readers.has_replica.load() : !is_missed);
+}
+
+void shard_machine::check_declaration() {
+  const auto state = replica_->state().read();
+  if (!settings_.check_declaration || !state->get(storage::table::meta, "format")) return;
+  const auto stored = storage::stored_digest(*state);
+  if (std::exchange(checked_declaration_, stored) != stored) settings_.check_declaration(*state);
+}
+
+// The leader asks for one piece after the other.
+void shard_machine::compare_states() {
+  if (!keeps_lead()) status_.view.has_diverged = false;
+  if (!keeps_lead() || !comparison_.take_turn(now_)) return;
+  std::map<std::string, std::uint64_t> digests;
+  for (const auto& [name, r] : status_.view.reports)
+    if (r.piece.number != 0 && r.piece.number == comparison_.digest().number) digests[name] = r.piece.digest;
+  const auto found = compare_digests(digests, replica_->who().voters.size());
+  status_.view.has_diverged = found.is == digest_verdict::kind::diverged;
+  if (status_.view.has_diverged)
+    telemetry::log(telemetry::level::error, "nodes have different data, and no majority of them has the same; restore a backup", {});
+  else if (found.is == digest_verdict::kind::disputed)
+    telemetry::log(telemetry::level::error, "nodes have different data; those that do not answer are needed to tell which are right", {});
+  for (const auto& name : found.odd) {
+    const auto row = status_.view.nodes.find(name);
+    if (row == status_.view.nodes.end()) continue;
+    telemetry::log(telemetry::level::error, "a node has other data than the majority, and gets a copy of theirs", {{"node", name}});
+    if (name != settings_.node)
+      send(name, renewal_channel, encode(renewal{row->second.replica}));
+    else
+      begin_hand_over(candidates(), [this](const std::optional<rejection>& why) {
+        if (!why) renew({replica_->id()});
+      });
+  }
+  const auto next = comparison_.next_piece(*replica_->state().read(), found);
+  replica_->propose(put_piece(next), [](proposal_result) {});
+}
+
+// This replica is taken out, and comes back as a new one.
+void shard_machine::renew(const renewal& r) {
+  if (r.who != replica_->id() || replica_->agreement().status().as == role::leader) return;
+  if (has_actors_) return;  // they still end, and write to the state; the leader will say it again
+  replica_.renew(r.why);
+  comparison_.forget();
+}
+
+void shard_machine::tell_news() {
+  if (settings_.placement.replicas == 0 || !replica_->is_ready_to_lead()) return;
+  if (!pacing_.take_turn_for_news(replica_->applied(), now_)) return;
+  const auto news = replica_.make_news();
+  for (const auto& [name, row] : news.nodes)
+    if (!has(news.who.voters, row.replica)) send(name, news_channel, encode(news));
+}
+
+void shard_machine::tell_news_to(const std::string& node) {
+  if (settings_.placement.replicas != 0 && replica_->is_ready_to_lead()) send(node, news_channel, encode(replica_.make_news()));
+}
+
+void shard_machine::on_news(shard_news news) {
+  const bool has_other_nodes = news.nodes != status_.view.nodes || news.drained != status_.view.drained;
+  auto history = news.history;
+  if (!replica_.take_news(std::move(news), now_)) return;
+  founding_.reset();
+  if (has_other_nodes) update_nodes();
+  if (std::exchange(status_.told_history, history) == history) return;
+  ++status_.revision;
+  ports_.publish(status_);  // before this step lets reads go on
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+
+#include "actors/stored_feed.hpp"
+#include "cluster/member/member.hpp"
+
+namespace crema::cluster {
+
+/// For the links of a node in the cluster of this name.
+link_opener link_opener_of(const member_parts& p, const std::string& cluster);
+
+/// One shard on this node, all of a system or one of several: its host, its door, and its actors while it leads. Thread-safe.
+class shard_member final : public member {
+ public:
+  struct parts : member_parts {
+    link_opener connect;
+    std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
+    timestamp started_at = {};                                          ///< the same for all shards
+  };
+  explicit shard_member(parts p);
+  ~shard_member() override { stop(); }
+
+  shard_door& door() noexcept override { return door_; }
+  shard_host& host(shard_id /*shard*/) noexcept override { return host_; }
+  std::vector<feed_source*> feeds() override { return {&feed_}; }
+  void start() override;
+  void stop() override;
+  void cancel_backups() override { copies_.cancel(); }
+  void reload_certificates() override { host_.reload_certificates(); }
+
+  /// Its actors are null where another node leads.
+  actors::stored_feed::leader leading() const;
+  shard_reader& reader() noexcept { return *reader_; }
+  /// Messages for this shard, to its leader. What is lost is sent again.
+  void bring(const actors::message_batch& messages);
+
+ private:
+  host_parts host_parts_of();
+  shard_reader::parts reader_parts_of();
+  node_faults::parts fault_parts_of();
+  door_parts door_parts_of();
+  void on_shard_message(const std::string& from, std::string_view message);
+  running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
+
+  const parts parts_;
+  mutable std::mutex leading_mutex_;
+  std::weak_ptr<actors::node> leading_;  // while this node leads
+  std::uint64_t leads_begun_ = 0;
+  shard_host host_;
+  const std::shared_ptr<shard_reader> reader_;
+  const actors::stored_queries queries_;
+  actors::stored_feed feed_;
+  actors::backups copies_;
+  clustered_door door_;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,72 @@
+// One life of a simulated node: its clock, and its loops and tasks, of which one runs at a time, as a seed has it.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <vector>
+
+#include "cluster/environment.hpp"
+#include "testkit/sim/cluster/errand.hpp"
+#include "testkit/sim/cluster/network.hpp"
+
+namespace crema::sim {
+
+class process final : public cluster::environment {
+ public:
+  /// While `lags` is set, what would have a thread of its own may begin late.
+  process(network& links, std::size_t node, std::uint64_t seed, const bool& lags)
+      : network_(links), node_(node), random_(seed), lags_(lags) {}
+
+  void advance(std::chrono::microseconds d) { now_ += d; }
+  bool is_paused() const noexcept { return now_ < paused_until_; }
+  void resume() noexcept { paused_until_ = {}; }
+  /// One loop takes a step, or one task goes on. False: none can.
+  bool run_one();
+  /// As spawn(), after this delay.
+  std::shared_future<void> start_task(std::function<void()> work, std::chrono::milliseconds delay = {});
+  /// Within a task: waits for the end of another, also while the process is killed.
+  void join(const std::shared_future<void>& other);
+  /// No loop takes a step any more, every wait() fails, and all tasks run to their end.
+  void kill();
+
+  cluster::instant now() const noexcept override { return now_; }
+  std::uint64_t random() override { return random_.below(~std::uint64_t{0}); }
+  cluster::resource_usage usage(const std::filesystem::path& /*directory*/) override { return {0, 1ULL << 40U}; }
+  std::unique_ptr<cluster::link_port> connect(const cluster::link_settings& /*settings*/, const cluster::link_owner& owner,
+                                              cluster::link_events events) override {
+    return network_.attach(node_, owner.directory, std::move(events), [this] { return is_paused(); });
+  }
+  std::unique_ptr<cluster::event_loop> make_loop(cluster::blocking kind, cluster::event_loop::step_function step) override;
+  std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
+  /// Outside a task, it gives up at once.
+  bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) override;
+  void pause(std::chrono::milliseconds time) override { paused_until_ = now_ + time; }
+
+ private:
+  class loop;
+  struct task {
+    std::unique_ptr<errand> work;
+    cluster::instant until;
+    std::shared_future<void> awaited = {};
+  };
+  std::chrono::milliseconds lag();
+  void go_on(task& t);
+  void yield(const std::shared_future<void>& awaited, std::chrono::milliseconds limit);
+
+  network& network_;
+  const std::size_t node_;
+  testing::chance random_;
+  const bool& lags_;
+  cluster::instant now_, paused_until_;
+  std::vector<loop*> loops_;
+  std::list<task> tasks_;
+  task* running_ = nullptr;
+  bool is_killed_ = false;
+};
+
+/// Also where there is none.
+inline bool has_ended(const std::shared_future<void>& task) {
+  return !task.valid() || task.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
+
+}  // namespace crema::sim

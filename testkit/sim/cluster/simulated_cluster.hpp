@@ -1,0 +1,130 @@
+// A cluster in virtual time. Each node is what `crema serve` runs (cluster::make_member), on a disk that can fail. Only threads, clocks and
+// sockets are simulated: process.hpp and network.hpp.
+//
+// All disks lose their power together; a node that is killed leaves what it wrote in its machine's memory. Only one may exist at a time.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "cluster/member/member.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/sim/cluster/process.hpp"
+#include "testkit/sim/findings.hpp"
+#include "testkit/sim/transport.hpp"
+#include "testkit/virtual_node.hpp"
+
+namespace crema::sim {
+
+class simulated_cluster {
+ public:
+  /// The actors of one shard on one machine.
+  struct seat {
+    explicit seat(std::shared_ptr<const system_declaration> system) : actors(std::move(system), {}, nullptr) {}
+    testing::virtual_node actors;
+    bool runs = false;
+    std::shared_future<void> commit;  ///< the task of their journal
+  };
+  struct machine {
+    std::size_t index = 0;
+    std::deque<seat> seats;  ///< by shard. The first has the wall clock of all
+    std::shared_ptr<storage::fault_plan> commits;
+    std::int64_t speed_percent = 100;               ///< of the clock that steers the cluster
+    std::uint64_t drifts_one_in = 0;                ///< of so many moments the actors' clock counts one twice; 0: none
+    std::uint64_t starts_at = 0, commits_from = 0;  ///< moments
+    std::string failure;                            ///< why its last process has ended by itself
+    bool has_started = true;                        ///< the last time that it tried
+
+    // While it is up
+    std::shared_ptr<process> life;
+    std::unique_ptr<telemetry::metrics> metrics;
+    std::unique_ptr<telemetry::trace_ring> traces;
+    std::unique_ptr<cluster::member> member;
+    std::unique_ptr<transport> http;
+    std::shared_future<void> stopping;
+
+    bool is_up() const noexcept { return life != nullptr; }
+    bool runs() const noexcept { return is_up() && !life->is_paused(); }
+    testing::virtual_clock& clock() { return seats.front().actors.clock(); }
+  };
+  struct plan {
+    std::shared_ptr<const system_declaration> system;
+    actors::runtime_settings actors;
+    std::uint64_t seed = 0;
+    std::size_t nodes = 3;
+    shard_id shards = 1;
+    std::uint32_t replicas = 0;
+    std::chrono::milliseconds actors_moment = moment;  ///< less: more happens to the cluster within one request
+    http::webhook_parts webhooks = {};
+    std::function<void(machine&, cluster::member_parts&)> before_start = {};
+  };
+  static constexpr auto never = ~std::uint64_t{0};
+
+  /// Its nodes start with the first moment. A violated invariant goes to `found`.
+  simulated_cluster(plan p, findings& found);
+  ~simulated_cluster();
+  simulated_cluster(const simulated_cluster&) = delete;
+  simulated_cluster& operator=(const simulated_cluster&) = delete;
+
+  /// So small that there are flushes, new segments and copies of the state in each run. What has a thread of its own is off.
+  static storage::node_store_options store_options();
+  std::filesystem::path directory_of(const machine& m) const { return scratch_.root / name_of_node(m.index); }
+  testing::faulty_disk& disk() { return *scratch_.disk; }
+  network& links() noexcept { return network_; }
+  std::deque<machine>& machines() noexcept { return machines_; }
+  std::uint64_t now() const noexcept { return now_; }  ///< in moments
+
+  void live_a_moment();
+  /// Time passes for actors and doors only.
+  void skip(std::chrono::milliseconds d);
+  /// One actor, journal or loop does something. False: none has anything to do at this moment.
+  bool take_step(testing::chance& schedule, std::uint64_t commit_one_in);
+
+  /// As by kill -9. It starts again a little later.
+  void kill(machine& m);
+  /// As by SIGTERM.
+  static void stop(machine& m);
+  /// No message is lost and no thread is late any more.
+  void calm();
+
+  /// Whose actors serve the shard; null: nobody's.
+  machine* leader(shard_id shard);
+  testing::virtual_node* actors_of(shard_id shard) { return leader(shard) == nullptr ? nullptr : &leader(shard)->seats[shard].actors; }
+  bool has_work();
+  /// For people. Empty: all nodes are up, replicas and leads are where the placement wants them, and no replica is behind.
+  std::string rest_lacks();
+  /// At rest.
+  void compare_replicas();
+
+  struct counts {
+    std::uint64_t starts = 0, kills = 0, power_cuts = 0, leads = 0;
+  };
+  const counts& counted() const noexcept { return counted_; }
+
+ private:
+  void start(machine& m);
+  cluster::member_parts parts_of(machine& m);
+  cluster::started_actors start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+                                       const actors::runtime_settings& settings);
+  void end(machine& m);
+  bool run_process(machine& m);
+  bool take_step(machine& m, testing::chance& schedule, std::uint64_t commit_one_in);
+  void bury();
+  std::string rest_lacks(shard_id shard);
+
+  const plan plan_;
+  const std::uint64_t declaration_;
+  findings& found_;
+  testing::chance random_;
+  network network_;
+  testing::scratch_disk scratch_;
+  const std::shared_ptr<testing::recording_sink> sink_ = std::make_shared<testing::recording_sink>();
+  std::deque<machine> machines_;
+  std::uint64_t now_ = 0;
+  bool threads_lag_ = true;
+  counts counted_;
+};
+
+}  // namespace crema::sim

@@ -1,0 +1,35 @@
+// The rows of "What still works when" in docs/cluster.md, in virtual time.
+#include "tests/sim/liveness.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace crema::sim::liveness_test {
+
+namespace {
+
+/// That seed, and the next with the same trouble in another cluster.
+void check_trouble(std::uint64_t first_seed, const std::string& story) {
+  for (const auto seed : {first_seed, first_seed + liveness_troubles}) {
+    const auto run = run_liveness(seed);
+    CAPTURE(seed);
+    CHECK_THAT(run.story, Catch::Contains(story));
+    CHECK(run.found.all() == std::vector<std::string>{});
+    CHECK(run.granted > 0);
+  }
+}
+
+}  // namespace
+
+TEST_CASE("liveness: one link is cut") { check_trouble(1, "is cut"); }
+TEST_CASE("liveness: answers are late") { check_trouble(2, "late"); }
+TEST_CASE("liveness: a leader is killed") { check_trouble(3, "is killed"); }
+TEST_CASE("liveness: a shard has no majority") { check_trouble(4, "it starts again"); }
+TEST_CASE("liveness: a node is deaf") { check_trouble(5, "is cut"); }
+TEST_CASE("liveness: leads are handed over") { check_trouble(6, "handed over"); }
+TEST_CASE("liveness: a node restarts") { check_trouble(7, "is stopped"); }
+TEST_CASE("liveness: nodes are drained") { check_trouble(8, "is drained"); }
+TEST_CASE("liveness: a backup is updated") { check_trouble(9, "backup"); }
+TEST_CASE("liveness: a node is paused") { check_trouble(10, "is paused"); }
+TEST_CASE("liveness: many links are cut") { check_trouble(11, "is cut"); }
+
+}  // namespace crema::sim::liveness_test
