@@ -241,9 +241,11 @@ void replica::apply(const entry& e) {
   std::string with_row;
   if (e.changed_to) row_.who = *e.changed_to;
   if (e.changed_to || e.term != row_.term) {
+    with_row = changes;
+    if (e.term != row_.term) storage::append_term_start(with_row, e.index, e.term);
     row_.term = e.term;
     const auto row = encode(row_);
-    storage::append_change(with_row = changes, {table::applied, row_key, row});
+    storage::append_change(with_row, {table::applied, row_key, row});
     changes = with_row;
   }
   parts_.on_applying(e.index);

@@ -82,4 +82,11 @@ result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, con
   return all;
 }
 
+std::string list_shards(shard_mask shards) {
+  std::string text;
+  for (std::size_t shard = 0; shard < shards.size(); ++shard)
+    if (shards[shard]) text.append(text.empty() ? "" : ", ").append(std::to_string(shard));
+  return text;
+}
+
 }  // namespace crema

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <bitset>
 #include <compare>
 #include <cstdint>
 #include <limits>
@@ -38,12 +39,18 @@ struct sort_key {
   friend bool operator==(const sort_key&, const sort_key&) = default;
 };
 
+/// Some of the at most 64 shards.
+using shard_mask = std::bitset<64>;
+/// "0, 3"
+std::string list_shards(shard_mask shards);
+
 struct page_request {
   std::uint64_t offset = 0;
   std::uint32_t limit = 20;
   std::vector<sort_key> sort;  ///< the first counts most; of rows that are equal by all, the oldest is first
   std::uint64_t after = 0;     ///< only rows with greater numbers; sorted by number, that is how all are read, page after page
   std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();  ///< of `find`: matches counted at the most
+  shard_mask without_shards = {};                                        ///< their rows are left out
 };
 
 struct page {

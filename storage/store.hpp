@@ -141,6 +141,9 @@ class store {
   virtual void update_copy(const std::filesystem::path& /*directory*/, const std::stop_token& /*stop*/) const {
     throw storage_error(storage_errc::unsupported, "This store has no log that could bring a copy up to date; make a whole one.");
   }
+  /// Of a replica: the write sets of its committed entries from index `from` on, without a gap. It ends at the present one, or once those
+  /// after the first have `bytes_max`. Empty: its log does not have them all. Any thread.
+  virtual std::vector<std::string> read_commits(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) const { return {}; }
   virtual store_usage usage() const = 0;
   /// What there is no more of, beyond what is under way needs: then nothing new should begin. Any thread, at the price of a load.
   virtual shortage short_of() const noexcept = 0;

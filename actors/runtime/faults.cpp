@@ -165,7 +165,9 @@ std::vector<field_spec> fault_request::fields() {
 
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random) {
-  const auto read = read_record(type_of<fault_request>(), fields);
+  auto without_id = fields;
+  if (without_id.is_object()) without_id.erase("id");
+  const auto read = read_record(type_of<fault_request>(), without_id);
   if (!read) return read.why();
   auto asked = *read->as<fault_request>();
   auto target = parse_target(asked.target, system, partitions);
@@ -182,7 +184,8 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
   // A supervised actor that dies whenever it starts takes the node with it: that must be asked for.
   if (asked.kind == fault_kind::crash && target->is == scope::child && asked.count == 0) asked.count = 1;
   if (asked.seed == 0) asked.seed = static_cast<std::int64_t>(random >> 40U) | 1;
-  return fault{.asked = std::move(asked), .target = std::move(*target)};
+  const auto id = fields.value("id", nlohmann::json());
+  return fault{.id = id.is_number_unsigned() ? id.get<std::uint64_t>() : 0, .asked = std::move(asked), .target = std::move(*target)};
 }
 
 nlohmann::json to_json(const fault& f) {
@@ -208,7 +211,8 @@ void fault_board::on_strike(observer tell) {
 
 std::uint64_t fault_board::add(fault f, std::int64_t now_ms) {
   std::unique_lock lock(mutex_);
-  const auto id = f.id = ++last_id_;
+  if (f.id == 0) f.id = ++last_id_;
+  const auto id = f.id;
   f.added_ms = now_ms;
   const auto seed = static_cast<std::uint64_t>(f.asked.seed);
   auto& e = *entries_.emplace_back(new entry{std::move(f), random_source(seed)});

@@ -72,7 +72,7 @@ struct fault_request {
 };
 
 struct fault {
-  std::uint64_t id = 0;  ///< allocated by the board: 1, 2, 3 …
+  std::uint64_t id = 0;  ///< given where it is in several shards; else allocated by the board: 1, 2, 3 …
   fault_request asked;
   fault_target target;
   std::int64_t added_ms = 0;

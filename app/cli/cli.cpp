@@ -596,7 +596,7 @@ class command_line {
     auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault, args_.shard); });
     auto& f = args_.fault;
     a.add_option("TARGET", f.target,
-                 "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', stripe/requests, journal, node")
+                 "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', stripe/requests, journal, node, node/n2")
         ->required();
     a.add_option("--kind", f.kind, "crash, throw, slow, hang, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie")
         ->required();
@@ -607,7 +607,7 @@ class command_line {
     a.add_option("--by", f.by, "jump: how far the wall clock is off: 1h, --by=-90s");
     a.add_option("--seed", f.seed, "The same seed strikes in the same places");
     a.add_option("--note", f.note, "For people who look at the list");
-    a.add_option("--shard", args_.shard, "Which shard it strikes, where there are several: 0 is the first");
+    a.add_option("--shard", args_.shard, "Strike only this shard, of several; left out: all");
     a.footer(
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
         "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
@@ -621,7 +621,7 @@ class command_line {
     });
     auto& c = add_remote(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), args_.fault_id, args_.shard); });
     c.add_option("ID", args_.fault_id, "Its number in the list; left out: all");
-    c.add_option("--shard", args_.shard, "Its shard in the list, where there are several");
+    c.add_option("--shard", args_.shard, "Only in this shard; left out: in all");
     group.footer(
         "The node must run with faults.enabled and http.managementToken; give the token with --token or CREMA_TOKEN.\n"
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");

@@ -42,6 +42,10 @@ std::string readable_time(const std::string& compact) {
          compact.substr(10, 2) + ':' + compact.substr(12, 2);
 }
 
+bool is_header(std::string_view name, std::string_view wanted) {
+  return std::ranges::equal(name, wanted, [](char a, char b) { return (a | 0x20) == (b | 0x20); });
+}
+
 // Takes NDJSON in pieces, prints an event a line, and remembers how far it came in which history.
 class event_printer {
  public:
@@ -60,9 +64,7 @@ class event_printer {
   }
 
   void header(std::string_view name, std::string_view value) {
-    const auto same = [](char a, char b) { return (a | 0x20) == (b | 0x20); };
-    constexpr std::string_view history = "crema-history";
-    if (std::equal(name.begin(), name.end(), history.begin(), history.end(), same)) history_ = one_line(std::string(value));
+    if (is_header(name, "crema-history")) history_ = one_line(std::string(value));
   }
 
   /// Where to go on; empty before the first event.
@@ -168,6 +170,11 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
   std::string body;
   unsigned status_of_body = 0;  // a redirect may have a body too, which is no part of the answer
   const bool changes = r.method != "GET";
+  missing_shards_.clear();
+  if (!r.on_header)
+    r.on_header = [this](std::string_view name, std::string_view value) {
+      if (is_header(name, "crema-missing-shards")) missing_shards_ = one_line(std::string(value));
+    };
   auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
     if (std::exchange(status_of_body, status) != status) body.clear();
     if (status < 300 && on_piece) return on_piece(piece);
@@ -202,11 +209,18 @@ json remote::fetch(const std::string& target) const {
   return document;
 }
 
+void remote::require_all_shards() const {
+  if (missing_shards_.empty()) return;
+  throw command_failed("This is incomplete. These shards did not answer: " + missing_shards_ +
+                       with_program_name(". See: crema cluster status"));
+}
+
 int remote::print(const json& document, const std::function<void(const json&)>& for_people) const {
   if (prints_json)
     out << dump_json(document, 2) << '\n';
   else
     for_people(document);
+  require_all_shards();
   return 0;
 }
 
@@ -251,6 +265,7 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
   const auto clear = with_program_name("crema fault clear ") + id + (shard ? " --shard " + std::to_string(*shard) : "");
   const auto done = "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
   node.out << (node.prints_json ? a.body : done) << '\n';
+  node.require_all_shards();
   return 0;
 }
 

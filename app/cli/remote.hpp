@@ -50,7 +50,10 @@ class remote {
   /// The JSON document at `target`.
   nlohmann::json fetch(const std::string& target) const;
 
-  /// Prints a document: as it is for programs, else by `for_people`.
+  /// Throws command_failed if the last answer lacked the part of a shard.
+  void require_all_shards() const;
+
+  /// Prints a document: as it is for programs, else by `for_people`. Then as require_all_shards().
   int print(const nlohmann::json& document, const std::function<void(const nlohmann::json&)>& for_people) const;
   /// Prints the array at `target`, or the one at its `key`, as print_table does.
   int list(const std::string& target, const char* key, const std::vector<std::string>& columns, std::string_view nothing) const;
@@ -62,6 +65,7 @@ class remote {
 
  private:
   std::string url_, token_;
+  mutable std::string missing_shards_;  // of the last answer
   std::shared_ptr<const outbound::trust> trusted_;
 };
 

@@ -1,10 +1,26 @@
 #include "cluster/door/clustered_door.hpp"
 
+#include <set>
 #include <utility>
 
 #include "actors/reports/reports.hpp"
 
 namespace crema::cluster {
+
+namespace {
+
+// A node without a replica learns the members from the shard's leader. Faults must work without one.
+node_faults::parts fault_parts_of(const door_parts& door) {
+  auto parts = door.faults;
+  parts.nodes = [&door] {
+    std::set<std::string> all{door.node};
+    for (const auto& some : {door.faults.nodes(), door.host.reachable()}) all.insert(some.begin(), some.end());
+    return std::vector(all.begin(), all.end());
+  };
+  return parts;
+}
+
+}  // namespace
 
 clustered_door::clustered_door(door_parts parts)
     : parts_(std::move(parts)),
@@ -12,7 +28,7 @@ clustered_door::clustered_door(door_parts parts)
       requests_(std::make_shared<node_requests>(
           node_requests::parts{parts_.time, parts_.seed, parts_.node, [desk = desk_] { return desk->leader().node; },
                                [&host = parts_.host] { return host.reachable(); }, parts_.send_request})),
-      faults_(std::make_shared<node_faults>(parts_.faults)) {}
+      faults_(std::make_shared<node_faults>(fault_parts_of(parts_))) {}
 
 // A subscriber is woken once the leader tells of more.
 event_page clustered_door::events(const event_query& query) const {
@@ -53,7 +69,7 @@ bool clustered_door::ready() const noexcept {
 
 bool clustered_door::live() const noexcept {
   const auto here = desk_->leader().here;
-  return !here || here->live();
+  return (!here || here->live()) && !faults_->is_zombie();
 }
 
 nlohmann::json clustered_door::health() const {
@@ -64,13 +80,6 @@ nlohmann::json clustered_door::health() const {
     actors::add_services_health(all, parts_.system, *parts_.settings, *parts_.transport,
                                 is_elsewhere() ? nullptr : &parts_.queries.store());
   all["cluster"] = parts_.host.status();
-  return all;
-}
-
-nlohmann::json clustered_door::inspect(std::string_view report) const {
-  auto all = leader_here()->inspect(report);
-  if (report == "faults")
-    for (auto& f : faults_->all()) all.push_back(std::move(f));
   return all;
 }
 

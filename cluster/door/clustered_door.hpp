@@ -91,6 +91,7 @@ class clustered_door final : public shard_door {
   void ask(command_request request, answer_handler on_answer) override { desk_->ask(std::move(request), std::move(on_answer)); }
   bool may_lag() const noexcept override { return true; }
   other_nodes* others() const noexcept override { return requests_.get(); }
+  node_fault_port* faults_of_nodes() const noexcept override { return faults_.get(); }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.host.await_linearizable(std::move(go)); }
   std::int64_t lag_ms() const noexcept override { return parts_.host.lag_ms(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override {
@@ -115,7 +116,7 @@ class clustered_door final : public shard_door {
   nlohmann::json health() const override;
   nlohmann::json cluster_status() const override { return parts_.host.status(); }
   /// Of what only the leader's actors know, elsewhere: query_refused, which says where to ask.
-  nlohmann::json inspect(std::string_view report) const override;
+  nlohmann::json inspect(std::string_view report) const override { return leader_here()->inspect(report); }
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
   std::string metrics() const override { return parts_.metrics(); }
   nlohmann::json traces(std::string_view trace_id) const override { return parts_.traces(trace_id); }
@@ -130,7 +131,7 @@ class clustered_door final : public shard_door {
   void resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
   void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
-  std::size_t remove_faults(std::optional<std::uint64_t> id) override { return faults_->remove(id) + leader_here()->remove_faults(id); }
+  std::size_t remove_faults(std::optional<std::uint64_t> id) override { return leader_here()->remove_faults(id); }
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override {
     parts_.backup(wanted, std::move(done));
   }

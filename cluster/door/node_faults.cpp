@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -16,6 +17,7 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t duration_ms_max = 600'000, delay_ms_max = 60'000;
+constexpr std::int64_t announce_every_ms = 1000, announcement_lasts_ms = 3000;
 
 rejection bad(std::string field, const std::string& fix) {
   auto detail = "Field '" + field + "' " + fix;
@@ -57,6 +59,7 @@ std::vector<field_spec> node_fault_request::fields() {
 bool node_faults::is_between_nodes(const json& fields) const {
   const auto target = target_of(fields);
   if (target == "shard" || target.starts_with("node/")) return true;
+  if (target == "node") return fields.value("kind", json()) != "jump";  // the clock is the actors'
   const auto link = ends_of_link(target);
   if (!link) return false;
   const auto nodes = parts_.nodes();
@@ -68,6 +71,7 @@ result<node_faults::fault> node_faults::understand(const json& fields) const {
   if (!read) return read.why();
   fault f;
   f.asked = *read->as<node_fault_request>();
+  if (f.asked.target == "node") f.asked.target += "/" + parts_.node;
   const auto& a = f.asked;
   const auto nodes = parts_.nodes();
   if (const auto link = ends_of_link(a.target)) std::tie(f.from, f.to) = *link;
@@ -76,10 +80,10 @@ result<node_faults::fault> node_faults::understand(const json& fields) const {
     if (!name.empty() && !lists(nodes, name)) return bad("target", "names '" + name + "', which is no node of this cluster.");
   if (is_of_link(a.kind) && f.from.empty())
     return bad("target", "must be a link between two nodes (n1->n2) where kind is cut, drop or delay.");
-  if (a.kind == node_fault_kind::pause && (f.to.empty() || !f.from.empty()))
-    return bad("target", "must be a node (node/n2) where kind is pause.");
+  if (!is_of_link(a.kind) && a.kind != node_fault_kind::step_down && (f.to.empty() || !f.from.empty()))
+    return bad("target", "must be a node (node/n2) where kind is pause, kill or zombie.");
   if (a.kind == node_fault_kind::step_down && a.target != "shard") return bad("target", "must be 'shard' where kind is step-down.");
-  if (a.kind != node_fault_kind::step_down && a.duration_ms == 0)
+  if ((is_of_link(a.kind) || a.kind == node_fault_kind::pause) && a.duration_ms == 0)
     return bad("durationMs", "says how long it lasts, such as 10000: it could keep you from ending it.");
   if (a.kind == node_fault_kind::delay && (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
     return bad("delayMaxMs", "says how long at the most, and is at least delayMinMs.");
@@ -95,6 +99,7 @@ result<json> node_faults::add(const json& fields) {
   }
   auto message = fields;
   message["id"] = f->id;
+  message["target"] = f->asked.target;
   tell_all(message);
   auto shown = show(*f);
   begin(std::move(*f));
@@ -124,6 +129,11 @@ void node_faults::receive(const std::string& message) {
   {
     const std::lock_guard lock(mutex_);
     last_id_ = std::max(last_id_, f->id);
+    for (auto& known : all_) {
+      if (known.id != f->id || known.asked.kind != node_fault_kind::zombie || known.asked.target != f->asked.target) continue;
+      if (known.to != parts_.node) known.ends_ms = parts_.time.steady_ms() + announcement_lasts_ms;
+      if (f->asked.kind == node_fault_kind::zombie) return;
+    }
   }
   begin(std::move(*f));
 }
@@ -133,7 +143,12 @@ void node_faults::begin(fault f) {
   telemetry::log(telemetry::level::warn, "an injected fault begins", {{"target", a.target}, {"kind", std::string(literal_of(a.kind))}});
   const std::chrono::milliseconds lasts(a.duration_ms);
   if (a.kind == node_fault_kind::step_down) return parts_.step_down();
-  f.ends_ms = parts_.time.steady_ms() + a.duration_ms;
+  if (a.kind == node_fault_kind::kill) {
+    if (f.to == parts_.node && parts_.kill) parts_.kill();
+    return;
+  }
+  const auto lasts_ms = a.kind == node_fault_kind::zombie && f.to != parts_.node ? announcement_lasts_ms : a.duration_ms;
+  f.ends_ms = lasts_ms == 0 ? std::numeric_limits<std::int64_t>::max() : parts_.time.steady_ms() + lasts_ms;
   if (f.from == parts_.node)
     parts_.strike_link(f.to, {a.kind == node_fault_kind::cut, a.kind == node_fault_kind::drop ? to_double(a.rate) : 0,
                               std::chrono::milliseconds(a.delay_min_ms), std::chrono::milliseconds(a.delay_max_ms)});
@@ -165,6 +180,19 @@ std::size_t node_faults::remove(std::optional<std::uint64_t> id) {
 void node_faults::tick() {
   const auto now = parts_.time.steady_ms();
   end([now](const fault& f) { return f.ends_ms <= now; });
+  std::unique_lock lock(mutex_);
+  if (now < announces_at_ms_) return;
+  announces_at_ms_ = now + announce_every_ms;
+  const auto present = all_;
+  lock.unlock();
+  for (const auto& f : present)
+    if (f.asked.kind == node_fault_kind::zombie && f.to == parts_.node)
+      tell_all({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}});
+}
+
+bool node_faults::is_zombie() {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(all_, [this](const fault& f) { return f.asked.kind == node_fault_kind::zombie && f.to == parts_.node; });
 }
 
 json node_faults::all() {
@@ -177,7 +205,8 @@ json node_faults::all() {
 
 json node_faults::show(const fault& f) {
   const auto& a = f.asked;
-  json j{{"id", f.id}, {"target", a.target}, {"kind", literal_of(a.kind)}, {"fired", 1}, {"state", "on"}, {"durationMs", a.duration_ms}};
+  json j{{"id", f.id}, {"target", a.target}, {"kind", literal_of(a.kind)}, {"fired", 1}, {"state", "on"}};
+  if (a.duration_ms > 0) j["durationMs"] = a.duration_ms;
   if (a.rate < decimal{1}) j["rate"] = to_double(a.rate);
   if (a.delay_max_ms > 0) {
     j["delayMinMs"] = a.delay_min_ms;

@@ -1,8 +1,8 @@
 // Faults between the nodes of a cluster, injected on purpose: a link that loses, delays or carries nothing, a node that pauses, a leader
 // that steps down. docs/faults.md. Those within a node are the actors' (actors/runtime/faults.hpp).
 //
-// The node that is asked tells all others, and each does its own part. As a fault may cut a node off from the operator, every one ends
-// by itself. Thread-safe.
+// The node that is asked tells all others, and each does its own part. A fault that may cut a node off from the operator ends
+// by itself. A zombie ends with its process, so other nodes list it only while it keeps announcing itself. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -19,21 +19,24 @@
 #include "actors/runtime/clock.hpp"
 #include "cluster/links/links.hpp"
 #include "core/codec.hpp"
+#include "core/ports/node_fault_port.hpp"
 
 namespace crema::cluster {
 
 enum class node_fault_kind : std::uint8_t {
-  cut,       ///< the link carries nothing
-  drop,      ///< it loses some messages
-  delay,     ///< it takes longer
-  pause,     ///< the node's process stands still
-  step_down  ///< the leader hands over, once
+  cut,        ///< the link carries nothing
+  drop,       ///< it loses some messages
+  delay,      ///< it takes longer
+  pause,      ///< the node's process stands still
+  step_down,  ///< the leader hands over, once
+  kill,       ///< the node's process is killed
+  zombie      ///< its liveness fails while everything runs
 };
-constexpr auto texts(node_fault_kind) { return one_of("cut", "drop", "delay", "pause", "step-down"); }
+constexpr auto texts(node_fault_kind) { return one_of("cut", "drop", "delay", "pause", "step-down", "kill", "zombie"); }
 
 struct node_fault_request {
   static constexpr std::string_view type_name = "nodeFault";
-  std::string target{};  ///< n1->n2, node/n2, shard
+  std::string target{};  ///< n1->n2, node/n2, node (this one), shard
   node_fault_kind kind = node_fault_kind::cut;
   decimal rate{1};
   std::int64_t duration_ms = 0;
@@ -42,7 +45,7 @@ struct node_fault_request {
   static std::vector<field_spec> fields();
 };
 
-class node_faults {
+class node_faults final : public node_fault_port {
  public:
   struct parts {
     const actors::clock& time;
@@ -53,15 +56,16 @@ class node_faults {
     std::function<void(const std::string& to, const link_fault& fault)> strike_link;  ///< from this node
     std::function<void(std::chrono::milliseconds)> pause;                             ///< this process; returns at once
     std::function<void()> step_down;
+    std::function<void()> kill = {};  ///< this process
   };
   explicit node_faults(parts p) : parts_(std::move(p)) {}
 
-  /// Whether a fault with these fields is one of these.
-  bool is_between_nodes(const nlohmann::json& fields) const;
-  result<nlohmann::json> add(const nlohmann::json& fields);
-  nlohmann::json all();
-  /// Of this id, or all.
-  std::size_t remove(std::optional<std::uint64_t> id);
+  bool is_between_nodes(const nlohmann::json& fields) const override;
+  result<nlohmann::json> add(const nlohmann::json& fields) override;
+  nlohmann::json all() override;
+  std::size_t remove(std::optional<std::uint64_t> id) override;
+  /// Whether this node's liveness is to fail.
+  bool is_zombie();
 
   /// What another node was asked. Throws decode_error.
   void receive(const std::string& message);
@@ -72,7 +76,7 @@ class node_faults {
   struct fault {
     std::uint64_t id = 0;
     node_fault_request asked;
-    std::string from, to;  ///< a link's; of a pause, `to` is the node
+    std::string from, to;  ///< a link's; of a node's fault, `to` is the node
     std::int64_t ends_ms = 0;
   };
   result<fault> understand(const nlohmann::json& fields) const;
@@ -84,6 +88,7 @@ class node_faults {
   const parts parts_;
   std::mutex mutex_;
   std::vector<fault> all_;
+  std::int64_t announces_at_ms_ = 0;
   std::uint64_t last_id_ = 1'000'000;  ///< the actors count theirs from 1
 };
 

@@ -139,6 +139,7 @@ void node_requests::lose(const std::string& node) {
 }
 
 void node_requests::tick() {
+  if (waited_in_vain_ && has_leader()) waited_in_vain_ = false;
   const auto now_ms = parts_.time.steady_ms();
   std::unique_lock lock(mutex_);
   const auto over = waiting_.take_if([&](const waiting& w) {

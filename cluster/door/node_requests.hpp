@@ -6,6 +6,7 @@
 // Thread-safe. Calls nobody while it holds a lock, but for the handler of answer_by().
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -36,6 +37,8 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   // other_nodes
   bool lead() const override { return parts_.leader() != parts_.node; }
   bool has_leader() const override { return !parts_.leader().empty(); }
+  bool is_unavailable() const override { return waited_in_vain_ && !has_leader(); }
+  void note_unavailable() override { waited_in_vain_ = true; }
   void ask_leader(const node_request& asked, node_answers done) override;
   void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) override;
   void answer_by(handler h) override;
@@ -62,6 +65,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   void take_answer(const std::string& node, std::uint64_t number, node_answer a);
 
   const parts parts_;
+  std::atomic<bool> waited_in_vain_ = false;
   std::mutex mutex_;
   open_requests<waiting> waiting_;
   std::mutex handler_mutex_;

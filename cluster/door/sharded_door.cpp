@@ -12,6 +12,7 @@
 #include "cluster/door/command_desk.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "storage/directory/data_directory.hpp"
+#include "storage/maintenance/shard_set.hpp"
 
 namespace crema::cluster {
 
@@ -38,6 +39,16 @@ class gathering {
 
 rejection still_starting(completion progress = completion::not_done) {
   return without_leader("This node has not reached the shards yet", progress);
+}
+
+bool is_unavailable(const shard_door& shard) { return shard.others() != nullptr && shard.others()->is_unavailable(); }
+
+rejection has_no_leader() { return rejection::overloaded("No leader is known, as a majority of the replicas has not been reached."); }
+
+rejection naming(shard_mask missing, rejection why) {
+  why.detail = (missing.count() == 1 ? "Shard " + list_shards(missing) + " is" : "Shards " + list_shards(missing) + " are") +
+               " unavailable. " + why.detail;
+  return why;
 }
 
 // Each side keeps its own order, also where that differs from `order` by a little: concurrent requests may get their numbers and their
@@ -160,10 +171,31 @@ void sharded_door::await_linearizable_of(std::uint64_t id, std::function<void(st
   is_starting() || is_old(id) ? await_linearizable(std::move(go)) : shards_[id % count()]->await_linearizable(std::move(go));
 }
 
+void sharded_door::await_shards(std::function<void(shard_mask, std::optional<rejection>)> go) {
+  if (is_starting()) return go(shard_mask().set(), still_starting());
+  const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
+  const auto all = std::make_shared<gathering>(count(), [missing, go = std::move(go)](std::optional<rejection> why) {
+    const shard_mask shards(missing->load());
+    go(shards, why ? std::optional(naming(shards, std::move(*why))) : std::nullopt);
+  });
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    auto take = [all, missing, shard, others = shards_[shard]->others()](std::optional<rejection> why) {
+      if (why) *missing |= std::uint64_t{1} << shard;
+      if (why && others != nullptr) others->note_unavailable();
+      all->add(std::move(why));
+    };
+    is_unavailable(*shards_[shard]) ? take(has_no_leader()) : shards_[shard]->await_linearizable(std::move(take));
+  }
+}
+
 void sharded_door::await_linearizable(std::function<void(std::optional<rejection>)> go) {
-  if (is_starting()) return go(still_starting());
-  const auto all = std::make_shared<gathering>(count(), std::move(go));
-  for (auto* const s : shards_) s->await_linearizable([all](std::optional<rejection> why) { all->add(std::move(why)); });
+  await_shards([go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
+}
+
+void sharded_door::await_available_shards(std::function<void(result<shard_mask>)> go) {
+  await_shards([shards = count(), go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
+    missing.count() < shards ? go(missing) : go(std::move(*why));
+  });
 }
 
 std::int64_t sharded_door::lag_ms() const noexcept {
@@ -177,11 +209,20 @@ template <class Ask>
 result<page> sharded_door::merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const {
   auto wanted = request;
   wanted.offset = 0;
+  const auto part_of = [&](std::size_t shard) -> result<page> {
+    if (request.without_shards[shard]) return page();
+    const auto& door = *shards_[shard];
+    if (!door.queries_wait({})) return ask(door, wanted);
+    auto part = is_unavailable(door) ? result<page>(has_no_leader()) : ask(door, wanted);
+    if (part || part.why().kind != rejection_kind::overloaded) return part;
+    if (auto* const others = door.others()) others->note_unavailable();
+    return naming(shard_mask().set(shard), part.why());
+  };
   if (request.offset + request.limit > parts_.rows_max) {
     page counted;
     wanted.limit = 0;
-    for (auto* const s : shards_) {
-      auto part = ask(*s, wanted);
+    for (std::size_t shard = 0; shard < count(); ++shard) {
+      auto part = part_of(shard);
       if (!part) return part;
       counted.total += part->total;
     }
@@ -191,8 +232,8 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
   }
   wanted.limit = static_cast<std::uint32_t>(request.offset + request.limit);
   page all;
-  for (auto* const s : shards_) {
-    auto part = ask(*s, wanted);
+  for (std::size_t shard = 0; shard < count(); ++shard) {
+    auto part = part_of(shard);
     if (!part) return part;
     all.total += part->total;
     all.complete = all.complete && part->complete;
@@ -295,11 +336,15 @@ nlohmann::json sharded_door::cluster_status() const {
   return of_each.front().is_null() ? nullptr : show_together(of_each);  // null: the shards are in no cluster
 }
 
-// Of one that fails, nothing is left.
+// Of a whole backup that fails, nothing is left. An incremental one that fails still has all that it had.
 void sharded_door::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const std::filesystem::path directory(wanted.directory);
   if (std::filesystem::exists(directory / storage::data_file_name))
     return done(rejection::invalid("directory", directory.string() + " has a backup of data in one shard; choose a new directory."));
+  try {
+    if (wanted.incremental && std::filesystem::exists(directory / storage::manifest_file_name))
+      storage::replace_file(directory / storage::updating_file_name, {});
+  } catch (const std::exception& e) { return done(rejection::invalid("directory", e.what())); }
   parts_.await_cut([this, wanted, directory, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto made = std::make_shared<std::vector<std::atomic<bool>>>(count());

@@ -45,10 +45,13 @@ class sharded_door final : public front_door {
   bool may_lag() const noexcept override { return true; }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override;
   void await_linearizable_of(std::uint64_t id, std::function<void(std::optional<rejection>)> go) override;
+  void await_available_shards(std::function<void(result<shard_mask>)> go) override;
   bool queries_wait(std::optional<std::uint64_t> id) const noexcept override;
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
   other_nodes* others() const noexcept override { return shards_.front()->others(); }
+  /// Any shard would do: these faults need neither its leader nor its data.
+  node_fault_port* faults_of_nodes() const noexcept override { return shards_.front()->faults_of_nodes(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
   result<page> list(collection_ref from, const page_request& request) const override;
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
@@ -75,6 +78,7 @@ class sharded_door final : public front_door {
   /// Its number may say nothing, whatever it is the number of.
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
+  void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
   template <class Ask>
   result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;

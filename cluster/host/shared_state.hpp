@@ -27,8 +27,8 @@ class shared_state final : public storage::store {
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     until_replaced(stop, [&](const std::stop_token& any) { now_().copy_to(directory, any); });
   }
-  void update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const override {
-    until_replaced(stop, [&](const std::stop_token& any) { now_().update_copy(directory, any); });
+  std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
+    return locked()->read_commits(from, bytes_max);
   }
   storage::store_usage usage() const override { return locked()->usage(); }
   storage::shortage short_of() const noexcept override { return locked()->short_of(); }

@@ -103,7 +103,8 @@ shard_reader::parts shard_member::reader_parts_of() {
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
           .sort_rows_max = parts_.runtime.sort_rows_max,
           .directory = parts_.directory / "lent",
-          .time_limit = parts_.cluster.query_time_limit};
+          .time_limit = parts_.cluster.query_time_limit,
+          .open_copy = storage::log_options_of(parts_.store).open_copy};
 }
 
 node_faults::parts shard_member::fault_parts_of() {
@@ -114,7 +115,8 @@ node_faults::parts shard_member::fault_parts_of() {
           .send = [this](const std::string& node, std::string message) { host_.send(node, fault_channel, std::move(message)); },
           .strike_link = [this](const std::string& to, const link_fault& fault) { host_.strike_link(to, fault); },
           .pause = std::bind_front(&environment::pause, parts_.env),
-          .step_down = [this] { host_.step_down(); }};
+          .step_down = [this] { host_.step_down(); },
+          .kill = parts_.node.kill_process};
 }
 
 door_parts shard_member::door_parts_of() {

@@ -7,6 +7,7 @@
 
 #include "core/ports/command_port.hpp"
 #include "core/ports/event_port.hpp"
+#include "core/ports/node_fault_port.hpp"
 #include "core/ports/node_operations.hpp"
 #include "core/ports/other_nodes.hpp"
 #include "core/ports/query_port.hpp"
@@ -20,6 +21,8 @@ class front_door : public command_port, public query_port, public event_port, pu
  public:
   /// nullptr: there are none.
   virtual other_nodes* others() const noexcept { return nullptr; }
+  /// nullptr: this node stands alone.
+  virtual node_fault_port* faults_of_nodes() const noexcept { return nullptr; }
   /// Empty: there is one shard.
   virtual std::span<shard_door* const> shards() const noexcept { return {}; }
   /// `number` is less than the number of shards.

@@ -29,6 +29,9 @@ class other_nodes {
   virtual bool lead() const = 0;
   /// This node knows which one leads.
   virtual bool has_leader() const { return true; }
+  /// A request has waited for a leader in vain, and none has been known since. Requests to all shards do not wait for this one again.
+  virtual bool is_unavailable() const = 0;
+  virtual void note_unavailable() = 0;
   /// `done` is called once, on any thread. Refused: nobody leads, or the answer was lost, and whether it was carried out is not known.
   virtual void ask_leader(const node_request& asked, node_answers done) = 0;
   /// Of all others that can be reached. A node that does not answer in time is left out.

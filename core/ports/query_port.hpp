@@ -58,6 +58,10 @@ class query_port {
   virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
     await_linearizable(std::move(go));
   }
+  /// The same for a caller that can do without some shards: `go` gets those for which it cannot be known. Refused where that is all.
+  virtual void await_available_shards(std::function<void(result<shard_mask>)> go) {
+    await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
+  }
 
   /// Queries ask other nodes and wait for them, so they are not for an io thread. `id`: those for what belongs to this number.
   virtual bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept { return false; }

@@ -275,6 +275,11 @@ void session::handle() {
   if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->door.lag_ms();
+  if (at_->allows_partial_list(request_)) {
+    const auto shards = at_->door.shards();
+    for (std::size_t s = 0; s < shards.size(); ++s)
+      request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
+  }
   route_reader();
 }
 
@@ -306,6 +311,12 @@ void session::await_linearizable() {
     });
     return at_->door.fetch(named->of, named->id, std::move(take_row));
   }
+  if (at_->allows_partial_list(request_))
+    return at_->door.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
+      if (!missing) return answer_waiting(render(missing.why(), request_));
+      request_.missing_shards = *missing;
+      route_reader();
+    }));
   auto go = back_on_loop([this](const std::optional<rejection>& why) {
     if (why) return answer_waiting(render(*why, request_));
     route_reader();
@@ -316,6 +327,7 @@ void session::await_linearizable() {
 
 // Of a request whose handler may read rows.
 void session::route_reader() {
+  if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
   const auto named = at_->item_in(request_);
   if (!at_->door.queries_wait(named ? std::optional(named->id) : std::nullopt)) return carry_out(find_route());
   begin_waiting();
@@ -488,10 +500,12 @@ void session::append_head(const response& r, framing f) {
   if (!r.encoding.empty()) lines.append("Content-Encoding: ").append(r.encoding).append("\r\n");
   lines.append("traceparent: ").append(traceparent_text(request_.trace).whole()).append("\r\n");
   if (local_read_lag_ms_) lines.append("Crema-Read: local; lagMs=").append_number(*local_read_lag_ms_).append("\r\n");
+  const bool is_partial = r.status == 200 && request_.missing_shards.any();
+  if (is_partial) lines.append("Crema-Missing-Shards: ").append(list_shards(request_.missing_shards)).append("\r\n");
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
-  const auto policy = read ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
+  const auto policy = read && !is_partial ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
   if (f == framing::length) append_cache_lines(head_, policy, r.never_changes, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
   if (const auto hsts_s = engine_->settings.hsts_s; hsts_s > 0 && socket_.encrypted())

@@ -115,6 +115,8 @@ bool is_answered_elsewhere(const front_door& door, const request& r);
 operation_plan ask_leader(front_door& door, const request& r, std::string base);
 /// Answers a path that only a leader can: here, by the leader, or by those of all shards, added up.
 action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path);
+/// /actuator/faults in a cluster: those of nodes and links are answered here, the others by one shard or by all.
+action answer_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path);
 /// The spans of all nodes: a request's own is where it was sent, those of the actors are where they run.
 operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id);
 /// `found`: as node_operations::traces has it.

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/call_id.hpp"
 #include "core/json.hpp"
@@ -44,50 +45,118 @@ void name_shard(json& document, std::size_t shard) {
     if (item.contains("id")) item["shard"] = shard;
 }
 
-// `answers`: by shard.
-response add_up(std::vector<result<node_answer>> answers, const request& now) {
+using shard_answers = std::vector<result<node_answer>>;  // by shard
+
+shard_mask missing_in(const shard_answers& answers) {
+  shard_mask missing;
+  for (std::size_t shard = 0; shard < answers.size(); ++shard) missing[shard] = !answers[shard] || answers[shard]->status == 503;
+  return missing;
+}
+
+response naming_missing(response answer, shard_mask missing) {
+  if (missing.any()) answer.header("Crema-Missing-Shards", list_shards(missing));
+  return answer;
+}
+
+// A report leaves out the shards that do not answer. `all`: what this node adds to it.
+response add_up(shard_answers answers, const request& now, json all = {}) {
   // What some shards have removed at an earlier try, others may still have.
   const auto is_gone = [&](const auto& a) { return now.verb == method::remove && a && a->status == 404; };
   if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_answer{204, {}, {}, {}}));
   if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);
-  for (const auto& a : answers) {
-    if (!a) return render(a.why(), now);
-    if (a->status >= 300) return as_it_came(*a);
-  }
-  json all;
+  const auto missing = missing_in(answers);
+  const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || !all.empty());
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+    if (missing[shard] && can_leave_out) continue;
+    if (!answers[shard]) return render(answers[shard].why(), now);
     const auto& a = *answers[shard];
-    if (a.status == 204) return as_it_came(a);
+    if (a.status == 204 || a.status >= 300) return as_it_came(a);
     auto document = json_or_discarded(a.body);
-    name_shard(document, shard);
+    if (answers.size() > 1) name_shard(document, shard);
     all.is_null() ? void(all = document) : merge_reports(all, document);
   }
-  return json_document(all);
+  return naming_missing(json_document(all), missing);
 }
 
-// Where the data are in several shards: what all their leaders say, added up.
-operation_plan ask_each_shard(front_door& door, const request& r, const std::string& base) {
-  return {[&door, asked = asked_by(r, base)](const std::function<void(make_response)>& done) {
+std::size_t count_shards(const front_door& door) { return std::max<std::size_t>(door.shards().size(), 1); }
+
+// Asks the leader of each shard, and has `combine` make one response.
+operation_plan ask_each_shard(front_door& door, node_request asked, std::function<response(const shard_answers&, const request&)> combine) {
+  return {[&door, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
     struct gathering {
       std::mutex mutex;
-      std::vector<result<node_answer>> answers;
+      shard_answers answers;
       std::size_t open;
     };
-    const auto shards = door.shards();
     const auto all = std::make_shared<gathering>();
-    all->answers.assign(all->open = shards.size(), node_answer());
-    for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+    all->answers.assign(all->open = count_shards(door), node_answer());
+    for (std::size_t shard = 0; shard < count_shards(door); ++shard) {
       auto of_shard = asked;
       of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
-      shards[shard]->others()->ask_leader(of_shard, [all, shard, done](result<node_answer> a) {
+      auto& others = *door.shard(shard).others();
+      const auto take = [all, shard, done, combine, &others](result<node_answer> a) {
+        if (!a) others.note_unavailable();
         std::unique_lock lock(all->mutex);
         all->answers[shard] = std::move(a);
         if (--all->open > 0) return;
         lock.unlock();
-        done([all](const request& now) { return add_up(all->answers, now); });
-      });
+        done([all, combine](const request& now) { return combine(all->answers, now); });
+      };
+      others.is_unavailable() ? take(rejection::stopped("No node that leads can be reached; ask again."))
+                              : others.ask_leader(of_shard, take);
     }
   }};
+}
+
+operation_plan add_up_shards(front_door& door, const request& r, json own = {}) {
+  return ask_each_shard(door, asked_by(r, base_url(r, {})),
+                        [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
+}
+
+response show_fault(const site& s, const request& r, const result<json>& fault) {
+  if (!fault) return render(fault.why(), r);
+  if (r.verb != method::post) return json_document(*fault);
+  return json_response(201, dump_json(*fault)).header("Location", s.base(r) + "/actuator/faults/" + dump_json(fault->at("id")));
+}
+
+// One fault, as the shards that have it show it together.
+operation_plan ask_for_fault(const site& s, node_request asked) {
+  return ask_each_shard(s.door, std::move(asked), [&s](const shard_answers& answers, const request& now) {
+    json fault;
+    std::uint64_t fired = 0;
+    for (const auto& a : answers) {
+      const auto part = a && a->status < 300 ? json_or_discarded(a->body) : json();
+      if (!part.is_object()) continue;
+      if (fault.is_null() || part.at("state") == "on") fault = part;
+      fault["fired"] = fired += part.at("fired").get<std::uint64_t>();
+    }
+    return fault.is_null() ? add_up(answers, now) : naming_missing(show_fault(s, now, result<json>(fault)), missing_in(answers));
+  });
+}
+
+// A clock is that of the actors that run here.
+result<json> add_where_this_node_leads(front_door& door, const json& fields) {
+  result<json> added(
+      rejection::conflict("This node leads no shard, so this fault would strike nothing; send it to a node that leads one."));
+  for (std::size_t shard = 0; shard < count_shards(door); ++shard)
+    if (!door.shard(shard).others()->lead()) added = door.shard(shard).add_fault(fields);
+  return added;
+}
+
+action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& path) {
+  const auto parsed = parse_body(c->r, s.settings.json_depth_max);
+  if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
+  auto fields = json_or_throw(c->r.body);  // they go to other nodes, and the decimals of parse_body() cannot be written again
+  const auto target = fields.value("target", json());
+  auto& of_nodes = *s.door.faults_of_nodes();
+  if (target != "shard" && of_nodes.is_between_nodes(fields)) return show_fault(s, c->r, of_nodes.add(fields));
+  // The same in every shard. Six digits: a shard counts its own from 1, and those of nodes have seven.
+  if (!s.shards.empty() && target != "shard") fields["id"] = 100'000 + process::random_number() % 900'000;
+  if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.door, fields));
+  if (s.shards.empty() || c->target.parameter("shard") != nullptr) return answer_by_leaders(s, c, path);
+  auto asked = asked_by(c->r, base_url(c->r, {}));
+  asked.body = dump_json(fields);
+  return ask_for_fault(s, std::move(asked));
 }
 
 json spans_in(const json& document) {
@@ -123,10 +192,8 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
   auto shard = parse_number(asked == nullptr ? std::string_view() : *asked);
   if (!s.shards.empty() && path.path.find("{call}") != std::string_view::npos) {
     shard = call_id::parse((*c)[2]).value_or(call_id()).offset % s.shards.size();
-  } else if (!s.shards.empty() && asked == nullptr) {
-    const bool adds_fault = r.verb == method::post && has(path.traits, path_trait::is_fault);
-    const bool is_of_one = path.path.find("{id}") != std::string_view::npos || adds_fault;
-    if (!is_of_one) return ask_each_shard(s.door, r, base_url(r, {}));
+  } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
+    return add_up_shards(s.door, r);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(
@@ -136,6 +203,21 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
   if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
   return is_answered_elsewhere(at.door, r) ? ask_leader(at.door, r, base_url(r, {})) : path.answer(at, c);
+}
+
+action answer_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path) {
+  const auto& r = c->r;
+  if (r.verb == method::post) return add_cluster_fault(s, c, path);
+  auto& of_nodes = *s.door.faults_of_nodes();
+  const bool removes = r.verb == method::remove, is_of_one = c->size() == 3;
+  if (const auto id = is_of_one ? parse_id((*c)[2]) : std::nullopt) {
+    if (removes && of_nodes.remove(id) > 0) return response{204};
+    for (const auto& fault : of_nodes.all())
+      if (fault.at("id") == *id) return json_document(fault);
+  }
+  if (c->target.parameter("shard") != nullptr) return answer_by_leaders(s, c, path);
+  if (is_of_one) return removes ? add_up_shards(s.door, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
+  return add_up_shards(s.door, r, removes ? json{{"removed", of_nodes.remove({})}} : of_nodes.all());
 }
 
 operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id) {

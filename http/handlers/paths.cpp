@@ -209,6 +209,7 @@ response add_fault(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);
+  if (!r.from_node) std::get<json>(parsed).erase("id");
   const auto added = s.shard().add_fault(std::get<json>(parsed));
   if (!added) return render(added.why(), r);
   auto answer = json_response(201, dump_json(*added));
@@ -237,11 +238,9 @@ action answer_fault(const site& s, const call_ptr& c) {
 action make_zombie(const site& s, const call_ptr& c) {
   if (const auto why = s.people.management.refuse(c->r)) return render(*why, c->r);
   if (s.door.live() && c->r.verb == method::get) {
-    // Faults belong to actors, so with several shards it takes one that this node leads.
-    const auto shards = s.door.shards();
-    const auto led_here = std::ranges::find_if(shards, [&](const auto* shard) { return !is_answered_elsewhere(*shard, c->r); });
-    auto& door = led_here != shards.end() ? **led_here : s.door.shard(0);
-    const auto added = door.add_fault({{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}});
+    const json zombie{{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}};
+    auto* const of_nodes = s.door.faults_of_nodes();
+    const auto added = of_nodes != nullptr ? of_nodes->add(zombie) : s.shard().add_fault(zombie);
     if (!added) return render(added.why(), c->r);
   }
   return response{200, content::text, "zombie\n"};

@@ -23,6 +23,11 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
   return {problem_code::bad_parameter, "Field '" + name + "' must be one of " + those + ": " + finder.name + " finds no others.", name};
 }
 
+page_request of_available_shards(page_request wanted, const request& r) {
+  wanted.without_shards = r.missing_shards;
+  return wanted;
+}
+
 // As a file for a spreadsheet: the page that was asked for, or else all rows, in the order of their numbers.
 pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entry, const paging& p,
                         std::function<result<page>(const page_request&)> read) {
@@ -47,7 +52,7 @@ pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entr
 }
 
 response run_list(const site& s, const call& c, const resource_entry& entry, const paging& p) {
-  const auto found = s.door.list(entry.ref, p.to_request());
+  const auto found = s.door.list(entry.ref, of_available_shards(p.to_request(), c.r));
   if (!found) return render(found.why(), c.r);
   return {200, rows_media(c.r.accept), collection_body(entry, s.base(c.r), c.target.query, p, *found, asked_times(c.r.accept))};
 }
@@ -88,8 +93,8 @@ response finder_answer(const finder_call& f, const page& found) {
 
 result<page> find_sums(const finder_call& f, const std::vector<scalar>& arguments, const page_request& wanted) {
   const auto most = f.s.settings.sum_rows_max;
-  auto found =
-      f.s.door.find(f.entry.ref, f.entry.declared->finders[*f.finder.sum_of], arguments, {.limit = most, .sort = {}, .scan_limit = most});
+  auto found = f.s.door.find(f.entry.ref, f.entry.declared->finders[*f.finder.sum_of], arguments,
+                             of_available_shards({.limit = most, .sort = {}, .scan_limit = most}, f.c->r));
   if (!found) return found;
   if (found->total > most)
     return rejection::invalid({}, "More than " + std::to_string(most) + " rows of '" + f.entry.declared->collection +
@@ -107,7 +112,7 @@ result<page> find_rows(const finder_call& f, const std::vector<scalar>& argument
   if (f.finder.sum_of) return find_sums(f, arguments, wanted);
   const bool from_newest = f.finder.plain_array && wanted.sort.empty();
   if (from_newest) wanted.sort = {{.field = {}, .descending = true, .by_creation = true}};
-  auto found = f.s.door.find(f.entry.ref, f.finder, arguments, wanted);
+  auto found = f.s.door.find(f.entry.ref, f.finder, arguments, of_available_shards(wanted, f.c->r));
   if (found && from_newest) std::reverse(found->rows.begin(), found->rows.end());
   return found;
 }
@@ -161,7 +166,8 @@ action read_collection(const site& s, const call_ptr& c, const resource_entry& e
   const auto paged = parse_paging(c->target, *entry.declared->row, s.settings.page_size_default, s.settings.page_size_max);
   if (!paged) return render(as_parameter(paged.why()), c->r);
   if (prefers_csv(c->r.accept))
-    return rows_as_csv(s, *c, entry, *paged, [&s, &entry](const page_request& wanted) { return s.door.list(entry.ref, wanted); });
+    return rows_as_csv(s, *c, entry, *paged,
+                       [&s, c, &entry](const page_request& wanted) { return s.door.list(entry.ref, of_available_shards(wanted, c->r)); });
   const bool sorted = !paged->sort.empty() && paged->sort.front().field;
   if (!sorted && paged->offset() <= s.settings.deep_offset) return run_list(s, *c, entry, *paged);
   return background_plan{[&s, c, &entry, p = *paged] { return run_list(s, *c, entry, p); }};

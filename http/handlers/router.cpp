@@ -51,7 +51,9 @@ action answer_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
     if (const auto refused = s.people.management.refuse(r)) return render(*refused, r);
   if (auto refused = refuse_method(r, path.allow)) return std::move(*refused);
   if (const auto why = has(path.traits, path_trait::is_operation) ? refuse_form(r) : std::nullopt) return render(*why, r);
-  return has(path.traits, path_trait::by_leader) ? answer_by_leaders(s, c, path) : path.answer(s, c);
+  if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
+  const bool is_cluster_fault = has(path.traits, path_trait::is_fault) && s.door.faults_of_nodes() != nullptr && !r.from_node;
+  return is_cluster_fault ? answer_cluster_faults(s, c, path) : answer_by_leaders(s, c, path);
 }
 
 }  // namespace
@@ -99,6 +101,14 @@ bool site::reads_data(const request& r) const {
   if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;
   const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /./orders
   return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
+}
+
+bool site::allows_partial_list(const request& r) const {
+  if (shards.empty() || !is_reading(r.verb) || !prefers_partial(r.prefer)) return false;
+  const auto target = parse_target(r.target);
+  if (!target || target->segments.size() <= depth) return false;
+  const auto path = std::span(target->segments).subspan(depth);
+  return table.find(path[0]) != nullptr && (path.size() == 1 || path[1] == "search");
 }
 
 std::optional<site::item> site::item_in(const request& r) const {

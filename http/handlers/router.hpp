@@ -143,6 +143,8 @@ struct site {
   std::optional<response> lead_to_pages(const request& r) const { return files.lead_to(r, path_ahead(r)); }
   /// As route_table has it, however the path is written.
   bool reads_data(const request& r) const;
+  /// Whether it reads a collection or a finder, and can do without the rows of unavailable shards.
+  bool allows_partial_list(const request& r) const;
   struct item {
     collection_ref of;
     std::uint64_t id = 0;

@@ -14,6 +14,7 @@ void request::clear() {
   verb = method::get;
   version = 11;
   fetched.reset();
+  missing_shards.reset();
   const auto clear_all = [](auto&... text) { (text.clear(), ...); };
   clear_all(target, body, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
             traceparent, tracestate, last_event_id, user_agent, x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port,
@@ -83,6 +84,12 @@ std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept 
     if (equal_ignoring_case(take(pair, '='), "wait")) return parse_number(unquoted(trimmed(pair)));  // only the first counts
   }
   return std::nullopt;
+}
+
+bool prefers_partial(std::string_view prefer) noexcept {
+  while (!prefer.empty())
+    if (auto preference = take(prefer, ','); equal_ignoring_case(take(preference, ';'), "partial")) return true;
+  return false;
 }
 
 std::string_view without_searched_values(std::string_view target, std::string& room) {

@@ -54,6 +54,7 @@ struct request {
   std::int64_t ticks_ms = 0;  ///< of a clock that is never set, for what is counted by time
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
+  shard_mask missing_shards;  ///< which a list leaves out, as they are unavailable and the client prefers a partial one
 
   // Of one that another node of the cluster passed on; a session leaves both as they are.
   bool from_node = false;  ///< its sender was let in there
@@ -164,6 +165,8 @@ std::string_view unquoted(std::string_view text) noexcept;
 
 /// The seconds of the preference `wait` in a Prefer header (RFC 7240). Nothing: there is none, or it is no number.
 std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept;
+/// Whether a Prefer header has the preference `partial`.
+bool prefers_partial(std::string_view prefer) noexcept;
 /// Whether its path may be that of a webhook, below any prefix.
 inline bool names_webhook(std::string_view target) noexcept {
   return target.substr(0, target.find('?')).find("/webhooks/") != std::string_view::npos;

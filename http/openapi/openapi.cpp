@@ -45,6 +45,7 @@ json shared_headers() {
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their copy of this change yet.");
   add("Preference-Applied", text, "`wait=` and the seconds for which the answer would have waited at most.");
   add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
+  add("Crema-Missing-Shards", text, "The answer lacks the part of these shards, which are unavailable: `0, 3`.");
   add("Crema-History", text, "Which history the offsets are of; every restore or recovery begins another.");
   add("Crema-From", text, "Where a stream begins that was asked for `from=end`: the `from` to come back with before any event came.");
   add("Allow", text, "The methods that this resource takes.");
@@ -70,6 +71,8 @@ json shared_parameters(const server_settings& settings) {
       {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
       {"ifChanged", parameter("header", "If-None-Match", false, such_as(text, "\"1-0\""),
                               "Only if what would be answered has none of these ETags; else 304.")},
+      {"PreferPartial", parameter("header", "Prefer", false, such_as(text, "partial"),
+                                  "`partial`: leave out the rows of unavailable shards, instead of answering 503.")},
       {"Prefer", parameter("header", "Prefer", false, such_as(text, "wait=5"),
                            "`wait=5`: while the resource is pending, the answer waits for up to 5 seconds (RFC 7240).")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,

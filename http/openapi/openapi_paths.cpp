@@ -113,9 +113,11 @@ operation page_operation(const resource_declaration& r, const std::string& summa
             "Fields and a direction. Several count in order. `created,desc` is the newest first; without `sort`, the oldest is first.");
   sort["style"] = "form";
   sort["explode"] = true;
-  const auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor sort is said.",
-                        or_csv(as_hal(r.collection + "Page")));
-  return {r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort})};
+  auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor sort is said.",
+                  or_csv(as_hal(r.collection + "Page")));
+  found["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
+  return {
+      r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort, parameter_ref("PreferPartial")})};
 }
 
 operation finder_operation(const resource_declaration& r, const finder_declaration& f) {
@@ -130,7 +132,8 @@ operation finder_operation(const resource_declaration& r, const finder_declarati
     o.parameters.push_back(parameter("query", field.name, true, parameter_schema(field), most ? "At most this." : compared));
   }
   if (!f.plain_array) return o;
-  o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))), {"Link"});
+  o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))),
+                              {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
   o.description = "An array: the numbers of what " + r.finders[*f.sum_of].name + " finds, added up";
@@ -472,6 +475,8 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
     const auto schema = schema_ref(std::string(row.schema.substr(0, row.schema.find("[]"))));
     const auto o = operator_report(std::string(row.summary), as_json(row.schema.ends_with("[]") ? list_of(schema) : schema));
     paths[std::string(row.path)]["get"] = has(row.traits, path_trait::is_management) ? managing(o, settings) : o;
+    if (has(row.traits, path_trait::by_leader))
+      paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   }
   for (const auto* path : {"/actuator/cluster", "/actuator/traces/{id}"}) paths[path]["get"]["responses"]["404"] = problem_ref(404);
   paths["/actuator/health"]["get"] = health_probe("Health with components", "health");
@@ -488,7 +493,7 @@ void add_parameters(json& paths, const system_declaration& system) {
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
   const auto context = query("context", context_names(system), "Only those of this context.");
   const auto shard = query("shard", between(0, INT64_MAX),
-                           "Of which shard, where there are several. Needed with a number, and to inject a fault; the lists tell it.");
+                           "Of which shard, where there are several. Left out: all. Needed with the number of a dead letter.");
   const std::pair<const char*, json> parameters[] = {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The end of a problem's `type`.")},
       {"/actuator/history", query("last", with(positive, "default", telemetry::history::points_max), "Only so many of the latest values.")},

@@ -1,6 +1,7 @@
 #include "storage/logged/logged_store.hpp"
 
 #include <array>
+#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -21,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view place_key = "place";  // FROZEN
+constexpr std::string_view place_key = "place", term_start_prefix = "replica.term.";  // FROZEN
 
 // How long a snapshot may be read. For as long as it lives, memtables stay in memory and pages of the state store are not used again. So
 // it is measured by what was flushed since it began, not by a clock.
@@ -240,13 +241,23 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 
 // Data that were put back to an earlier state have the same log, and went on otherwise. So the last commit of the copy has to be this one:
 // what it left is there as it left it.
-void require_same_past(const snapshot& copy, const layer& last) {
+bool has_same_past(const snapshot& copy, const layer& last) {
   for (std::size_t i = 0; i < table_count; ++i) {
     const auto t = static_cast<table>(i);
     memtable_walk at(last.changes->of(t), last.number);
     for (at.seek({}); at.there(); at.next())
-      if (copy.get(t, at.key()) != at.value()) refuse_other_past();
+      if (copy.get(t, at.key()) != at.value()) return false;
   }
+  return true;
+}
+
+// The index of a term's first entry, and that term.
+std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
+  std::map<std::uint64_t, std::uint64_t> starts{{0, 0}};
+  const auto at = state.open(table::applied);
+  for (bool there = at->seek(term_start_prefix); there && at->key().starts_with(term_start_prefix); there = at->next())
+    starts[wire::reader(at->key().substr(term_start_prefix.size())).fixed64()] = wire::reader(at->value()).fixed64();
+  return starts;
 }
 
 // Writes to a copy what came since and is durable now, with about `step_bytes` of it in memory and in one transaction. After each, the copy
@@ -267,7 +278,7 @@ void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id
     visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
     step->publish(e.index);
     if (e.index == place->index) {
-      require_same_past(*copy.read(), {step.get(), e.index});
+      if (!has_same_past(*copy.read(), {step.get(), e.index})) refuse_other_past();
       is_of_this_past = true;
       step = std::make_unique<memtable>(e.index);
     } else if (step->bytes() >= step_bytes) {
@@ -343,6 +354,25 @@ class logged_store final : public replica_store {
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
       refuse_format("There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
     bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
+  }
+  // Index and term identify an entry (Raft's Log Matching Property).
+  std::vector<std::string> read_commits(std::uint64_t from, std::uint64_t bytes_max) const override {
+    const auto applied = memory_.now()->active->published();
+    if (from == 0 || from > applied) return {};
+    const auto terms = read_term_starts(*read());
+    struct enough {};
+    std::vector<std::string> commits;
+    std::uint64_t bytes = 0;
+    try {
+      (void)log_->read(the_shard, from, [&](const log_entry& e) {
+        if (e.index != from + commits.size()) return;
+        if (e.term != std::prev(terms.upper_bound(e.index))->second) return;
+        commits.emplace_back(e.kind == entry_kind::changes ? e.payload : std::string_view());
+        if (e.index > from) bytes += commits.back().size();
+        if (e.index == applied || bytes >= bytes_max) throw enough{};
+      });
+    } catch (const enough&) { return commits; }
+    return {};
   }
   // What the log keeps goes where the state needs its room.
   store_usage usage() const override {
@@ -484,6 +514,27 @@ fs::path log_directory_of(const fs::path& data) { return data / log_directory_na
 std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs::path& directory, const logged_options& options) {
   auto opened = open_or_begin(*state->read(), directory, options);
   return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.id, std::move(opened.missing), options, nullptr);
+}
+
+void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term) {
+  std::string key(term_start_prefix), value;
+  wire::put_fixed64(key, index);
+  wire::put_fixed64(value, term);
+  append_change(changes, {table::applied, key, value});
+}
+
+bool apply_commits(store& copy, const std::vector<std::string>& commits) {
+  const auto place = read_place(*copy.read());
+  if (!place || commits.empty()) return false;
+  memtable step(place->index - 1);
+  for (const auto& changes : commits) {
+    const auto index = step.published() + 1;
+    step.insert_all(changes, index);
+    step.publish(index);
+    if (index == place->index && !has_same_past(*copy.read(), {&step, index})) return false;
+  }
+  write_down(copy, {&step, step.published()}, place_of_copy(place->copy_of, step.published()));
+  return true;
 }
 
 std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_place& place,

@@ -77,6 +77,11 @@ class replica_store : public store {
   virtual void apply(std::uint64_t index, std::string_view changes) = 0;
 };
 
+/// Adds to the changes of a term's first entry. By these rows, read_commits() tells committed entries from those that were replaced.
+void append_term_start(std::string& changes, std::uint64_t index, std::uint64_t term);
+/// Writes what read_commits() gave from the copy's own index on, in one transaction. False: the first is not the copy's last commit.
+[[nodiscard]] bool apply_commits(store& copy, const std::vector<std::string>& commits);
+
 /// `place`: how far `state` has come in which log. The caller applies what is committed in the log behind that.
 /// Throws storage_error.
 std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, const state_place& place,

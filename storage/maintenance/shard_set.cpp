@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <sstream>
 
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
@@ -19,12 +20,24 @@ namespace fs = std::filesystem;
 constexpr const char* copy_again = "; copy all of it again, or use another backup";
 
 // FROZEN.
-std::string manifest_line_of(const snapshot& data) {
+std::string manifest_line_of(const snapshot& data, const chain_end& end) {
   const auto in = read_shard_place(data);
-  const auto end = read_chain_end(data);
   return name_of_shard(in.shard) + " of " + std::to_string(in.shards) + " history " +
          std::string(data.get(table::meta, "history").value_or("")) + " record " + std::to_string(end.sequence) + " checksum " +
          to_hex(number_key(end.checksum));
+}
+
+std::string manifest_line_of(const snapshot& data) { return manifest_line_of(data, read_chain_end(data)); }
+
+// Whether this was the manifest line of `data` at some time.
+bool has_passed(const snapshot& data, const std::string& line) {
+  chain_end then;
+  std::istringstream words(line);
+  for (std::string word; words >> word && word != "record";) {}
+  words >> then.sequence;
+  journal_reader journal(data, then.sequence);
+  for (auto r = journal.next(); r && r->sequence <= then.sequence; r = journal.next()) then.checksum = r->checksum;
+  return manifest_line_of(data, then) == line;
 }
 
 // A node makes a log wherever it writes; a backup has none.
@@ -53,6 +66,7 @@ shard_set::shard_set(const fs::path& directory) {
         with_program_name(". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest"));
   if (!manifest_.empty() && manifest_.size() < directories_.size())
     refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
+  is_updating_ = !manifest_.empty() && fs::exists(directory / updating_file_name);
   has_shard_directories_ = !directories_.empty();
   if (!has_shard_directories_) directories_ = {directory};
 }
@@ -60,9 +74,12 @@ shard_set::shard_set(const fs::path& directory) {
 void shard_set::check(std::size_t shard, const snapshot& data) const {
   const auto name = directories_[shard].string();
   require_shard_place(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
+  if (is_updating_ && has_passed(data, manifest_[shard])) return;
   if (const auto found = manifest_line_of(data); !manifest_.empty() && found != manifest_[shard])
     refuse_format(name + " is of another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
 }
+
+bool continues(const snapshot& later, const snapshot& earlier) { return has_passed(later, manifest_line_of(earlier)); }
 
 bool lacks_manifest(const fs::path& directory) {
   std::ifstream in(directory / manifest_file_name);
@@ -82,6 +99,7 @@ void write_manifest(const fs::path& backup, node_store_options options) {
     text.append(manifest_line_of(*data)).append("\n");
   }
   replace_file(backup / manifest_file_name, text);
+  remove_file(backup / updating_file_name);
 }
 
 void require_shard_place(const snapshot& data, shard_place expected, const std::string& name) {

@@ -16,6 +16,8 @@
 namespace crema::storage {
 
 inline constexpr const char* manifest_file_name = "manifest";
+/// Beside the manifest while an incremental backup is unfinished: shards may be ahead of the manifest.
+inline constexpr const char* updating_file_name = "updating";
 
 class shard_set {
  public:
@@ -30,9 +32,12 @@ class shard_set {
 
  private:
   std::vector<std::filesystem::path> directories_;
-  bool has_shard_directories_ = false;
+  bool has_shard_directories_ = false, is_updating_ = false;
   std::vector<std::string> manifest_;  // a line for each shard; empty: there is none that counts
 };
+
+/// Whether `later` is the same shard of the same history, and its journal goes on from that of `earlier`.
+bool continues(const snapshot& later, const snapshot& earlier);
 
 /// Whether the directory has the shards of a backup, and no manifest.
 bool lacks_manifest(const std::filesystem::path& directory);

@@ -30,6 +30,7 @@ struct three_nodes {
       p.strike_link = [this, name](const std::string& to, const link_fault& f) { did[name].links[to] = f; };
       p.pause = [this, name](milliseconds d) { did[name].pauses.push_back(d); };
       p.step_down = [this, name] { ++did[name].steps_down; };
+      p.kill = [this, name] { killed.push_back(name); };
       nodes[name] = std::make_unique<node_faults>(std::move(p));
     }
   }
@@ -43,6 +44,7 @@ struct three_nodes {
   hand_clock time;
   std::map<std::string, std::unique_ptr<node_faults>> nodes;
   std::map<std::string, done> did;
+  std::vector<std::string> killed;
 };
 
 }  // namespace
@@ -113,6 +115,31 @@ TEST_CASE("faults within a node are not these") {
   CHECK_FALSE(n1.is_between_nodes({{"target", "order->payment"}}));
   CHECK_FALSE(n1.is_between_nodes({{"target", 5}}));
   CHECK_FALSE(n1.is_between_nodes(json::array()));
+}
+
+TEST_CASE("a kill strikes the node that is asked, or the one that is named") {
+  three_nodes t;
+  REQUIRE(t.at("n3").add({{"target", "node"}, {"kind", "kill"}}));
+  REQUIRE(t.at("n1").add({{"target", "node/n2"}, {"kind", "kill"}}));
+  CHECK(t.killed == std::vector<std::string>{"n3", "n2"});
+}
+
+TEST_CASE("a zombie is one node, and all list it for as long as it is one") {
+  three_nodes t;
+  REQUIRE(t.at("n3").add({{"target", "node"}, {"kind", "zombie"}}));
+  for (int second = 0; second < 10; ++second) {
+    t.time.ms += 1000;
+    t.at("n3").tick();
+    REQUIRE(t.at("n1").all().size() == 1);
+  }
+  CHECK(t.at("n3").is_zombie());
+  CHECK_FALSE(t.at("n1").is_zombie());
+  SECTION("another node removes it") {
+    CHECK(t.at("n2").remove({}) == 1);
+    CHECK_FALSE(t.at("n3").is_zombie());
+  }
+  SECTION("its process ends") { t.time.ms += 3000; }
+  CHECK(t.at("n1").all().empty());
 }
 
 }  // namespace crema::cluster::node_faults_test

@@ -180,4 +180,19 @@ TEST_CASE("node requests: given bytes that no node sends, then they are refused"
   CHECK_THROWS_AS(all.nodes["n2"]->receive("n1", "\x07\x01"), decode_error);
 }
 
+TEST_CASE("a shard is unavailable from a wait in vain until it has a leader, and the next fail-over is waited for") {
+  three_nodes t;
+  auto& n1 = *t.nodes.at("n1");
+  t.leader.clear();
+  CHECK_FALSE(n1.is_unavailable());
+  n1.note_unavailable();
+  n1.tick();
+  CHECK(n1.is_unavailable());
+  t.leader = "n3";
+  CHECK_FALSE(n1.is_unavailable());
+  n1.tick();
+  t.leader.clear();
+  CHECK_FALSE(n1.is_unavailable());
+}
+
 }  // namespace crema::cluster::node_requests_test

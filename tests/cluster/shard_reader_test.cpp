@@ -8,9 +8,11 @@
 #include "base/process/wake_batch.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "core/codec.hpp"
+#include "storage/logged/logged_store.hpp"
 #include "storage/memory/memory_store.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/write_set.hpp"
 #include "testkit/chance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/http/fake_front_door.hpp"
@@ -294,6 +296,52 @@ TEST_CASE("shard reader: a query is read as it was written, and one that names w
     wire::reader in(bytes);
     CHECK_THROWS_AS(read_page_query(in, system), decode_error);
   }
+}
+
+TEST_CASE("incremental backup of a replica: only committed entries reach the copy") {
+  const tests::temporary_directory directory;
+  storage::logged_options options;
+  options.log.segment_bytes = 1U << 16U;
+  options.log.ahead = options.flush_beside = false;
+  storage::make_log(directory.path / "log", 7, options.log);
+  const std::shared_ptr log = storage::open_log(directory.path / "log", options.log, [](const auto&) {});
+  struct : storage::commit_order {
+    void commit(std::string_view) override {}
+  } unused;
+  const auto state = storage::make_replica_store(storage::make_memory_store(), {7}, log, options, unused);
+  const auto put = [](std::string_view key) {
+    std::string changes;
+    storage::append_change(changes, {table::meta, key, "1"});
+    return changes;
+  };
+  const auto append = [&](std::uint64_t term, std::uint64_t index, std::string_view key, bool is_committed) {
+    auto changes = put(key);
+    log->append({0, term, index, changes});
+    log->sync();
+    storage::append_term_start(changes, index, term);
+    if (is_committed) state->apply(index, changes);
+  };
+  log->append({0, 0, 1, "ballot", storage::entry_kind::note});
+  append(1, 1, "first", true);
+  append(1, 2, "replaced", false);
+  append(2, 2, "second", true);
+  append(2, 3, "third", true);
+  append(2, 4, "open", false);
+  CHECK(state->read_commits(1, 1000) == std::vector{put("first"), put("second"), put("third")});
+  CHECK(state->read_commits(1, 1) == std::vector{put("first"), put("second")});
+  CHECK(state->read_commits(4, 1000).empty());
+
+  const auto copy = storage::make_memory_store();
+  {
+    const auto tx = copy->write();
+    tx->put(table::meta, "first", "1");
+    storage::put_place(*tx, {0, 1, true, 9});
+    tx->commit();
+  }
+  CHECK_FALSE(storage::apply_commits(*copy, {put("of another past"), put("second")}));
+  CHECK(storage::apply_commits(*copy, state->read_commits(1, 1000)));
+  CHECK(copy->read()->count(table::meta) == 3);
+  CHECK(storage::read_place(*copy->read())->index == 3);
 }
 
 }  // namespace crema::cluster::shard_reader_test

@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "cluster/door/node_requests.hpp"
 #include "tests/http/fake_front_door.hpp"
+#include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::sharded_door_test {
 
@@ -89,6 +91,31 @@ TEST_CASE("sharded door: who follows one aggregate is not sent back by a shard t
   query.id = 16;
   query.from = 100;
   CHECK(t.whole.events(query).next == 100);
+}
+
+TEST_CASE("sharded door: a shard without a majority is named or left out, and is waited for only once") {
+  struct leaderless : fake::door {
+    other_nodes* others() const noexcept override { return &requests; }
+    void await_linearizable(std::function<void(std::optional<rejection>)> go) override {
+      ++awaited;
+      go(rejection::overloaded("No majority."));
+    }
+    hand_clock time;
+    mutable node_requests requests{{time, 1, "n1", [] { return std::string(); }, {}, {}}};
+  } down;
+  three t;
+  const std::size_t shard = GENERATE(0U, 2U);
+  down.rows = t.shards[shard].rows;
+  std::vector<shard_door*> doors{&t.shards[0], &t.shards[1], &t.shards[2]};
+  doors[shard] = &down;
+  sharded_door whole{{doors, rows_max, 1}};
+  std::string refusal;
+  whole.await_linearizable([&](const std::optional<rejection>& why) { refusal = why.value().detail; });
+  CHECK(refusal == "Shard " + std::to_string(shard) + " is unavailable. No majority.");
+  page_request wanted{0, 8, {}};
+  whole.await_available_shards([&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
+  CHECK(ids(*whole.list({}, wanted)) == (shard == 0 ? numbers{1, 2, 4, 5, 7, 8} : numbers{1, 3, 4, 6, 7, 9}));
+  CHECK(down.awaited == 1);
 }
 
 TEST_CASE("sharded door: a finder finds in all shards") {

@@ -208,3 +208,41 @@ def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
     answered(lambda: n1.get("/orders"))  # all shards have a leader again
     orders += [place(n1, phone) for phone in PHONES]
     assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)
+
+
+def test_an_incremental_backup_goes_on_at_any_node_and_after_replicas_have_moved(make_cluster, make_node, tmp_path):
+    cluster = make_cluster(FIVE[:3], shards=2, replicas=2)
+    n1, n2, n3 = cluster.nodes.values()
+    backup, orders = tmp_path / "backup", []
+
+    def night(node, *options):
+        orders.extend(place(n2, phone) for phone in PHONES)
+        back_up(node, backup, *options)
+        checked = run("verify", "--data", backup)
+        assert checked.returncode == 0, checked.stdout + checked.stderr
+        return [(backup / f"shard-{shard}" / "data.mdb").stat().st_ino for shard in range(2)]
+
+    files = night(n1)
+    assert night(n3, "--incremental") == files, "no shard is copied anew"
+    orders.extend(place(n2, phone) for phone in PHONES)
+    operate(n2, "drain", "n1")
+    wait_until(lambda: on_disk(n3) == {0, 1})
+    earlier_manifest = (backup / "manifest").read_text()
+    night(n3, "--incremental")
+    night(n1, "--incremental")
+    assert not (backup / "updating").exists()
+
+    # One that fails leaves the earlier manifest, and a backup that can be restored.
+    (backup / "manifest").write_text(earlier_manifest)
+    (backup / "shard-1").rename(tmp_path / "aside")
+    assert run("backup", backup, "--incremental", "--url", n2.base).returncode == 1
+    (tmp_path / "aside").rename(backup / "shard-1")
+    alone = make_node(started=False)
+    restored = run("restore", backup, "--data", alone.data, "--shards", 1)
+    assert restored.returncode == 0, restored.stderr
+    assert {number for number, _ in all_rows(alone.start(), "orders")} == set(orders)
+    books_balance(alone)
+
+    shutil.rmtree(backup / "shard-0")
+    back_up(alone, backup / "shard-0")
+    assert "of other data" in run("backup", backup, "--incremental", "--url", n2.base).stderr

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from cluster import NAMES, Cluster, an_order_in_each_shard, back_up, leader_of_three_shards
+from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards
 from crema import all_events, all_rows, books_balance, drink_of, id_of, order_body, place, run, set_status, total, wait_until
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -211,7 +211,7 @@ def listed(node, group):
 def test_a_fault_of_the_journal_strikes_the_shard_that_it_is_for(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
         slow = ("fault", "add", "journal", "--kind", "slow", "--delay", "1")
-        assert "0 to 2 is expected" in (refusal := operate(node, *slow, fails=True)) and "--shard" in refusal
+        assert "0 to 2 is expected" in (refusal := operate(node, *slow, "--shard", 3, fails=True)) and "--shard" in refusal
         for shard in range(3):
             assert f"crema fault clear 1 --shard {shard}" in operate(node, *slow, "--shard", shard)
         an_order_in_each_shard(node)
@@ -227,13 +227,19 @@ def test_a_fault_is_found_where_its_answer_says(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
         added = node.post("/actuator/faults?shard=2", json={"target": "drink", "kind": "throw"}, headers=node.as_manager)
         assert node.get(added.headers["Location"].removeprefix(node.base), headers=node.as_manager).json() == added.json()
-        assert node.get("/actuator/faults/1", headers=node.as_manager).json()["field"] == "shard"
+
+        in_all = node.post("/actuator/faults", json={"target": "payment", "kind": "throw", "rate": 0.1}, headers=node.as_manager)
+        assert node.get(in_all.headers["Location"].removeprefix(node.base), headers=node.as_manager).json() == in_all.json()
+        assert [fault["shard"] for fault in listed(node, "fault") if fault["id"] == in_all.json()["id"]] == [0, 1, 2]
+        operate(node, "fault", "clear", in_all.json()["id"])
+        assert [fault["target"] for fault in listed(node, "fault")] == ["drink"]
+        operate(node, "fault", "add", "node", "--kind", "jump", "--by", "1h")
+        assert [fault["shard"] for fault in listed(node, "fault") if fault["kind"] == "jump"] == [0, 1, 2]
 
 
 def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
-        for shard in range(3):
-            operate(node, "fault", "add", "drink", "--kind", "throw", "--shard", shard)
+        operate(node, "fault", "add", "drink", "--kind", "throw")
         orders = an_order_in_each_shard(node)
         wait_until(lambda: len(listed(node, "deadletters")) == total(node, "orders"), 30, "the dead letters")
         operate(node, "fault", "clear")
@@ -251,3 +257,22 @@ def test_a_node_with_shards_becomes_a_zombie_when_it_says_so(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
         assert node.get("/makeZombie", headers=node.as_manager).text == "zombie\n"
         assert node.get("/isHealthy").status_code == 500
+
+
+def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
+    cluster = Cluster(tmp_path, settings={**FAULTS, "cluster.shards": 2})
+    try:
+        n1, n2, n3 = cluster.start().nodes.values()
+        operate(n3, "fault", "add", "node", "--kind", "zombie")
+        assert [node.get("/isHealthy").status_code for node in (n1, n2, n3)] == [200, 200, 500]
+        (zombie,) = wait_until(lambda: answered(lambda: n1.get("/actuator/faults", headers=n1.as_manager)).json())
+        operate(n1, "fault", "clear", zombie["id"])
+        wait_until(lambda: n3.get("/isHealthy").ok)
+        operate(n3, "fault", "add", "n2->n3", "--kind", "drop", "--rate", 0.01, "--for", "60s")
+        wait_until(lambda: 0.01 in [f.get("rate") for f in answered(lambda: n2.get("/actuator/faults", headers=n2.as_manager)).json()])
+        operate(n3, "fault", "add", "node", "--kind", "kill", fails=True)
+        assert n3.process.wait(20) == -9 and n1.process.poll() is None
+        wait_until(lambda: cluster.status(n1)["nodes"][2]["link"] == "DOWN", 20, "n1 misses n3")
+        assert "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True)
+    finally:
+        cluster.end()

@@ -79,7 +79,7 @@ inline system_declaration make_system() {
   return std::move(b).build();
 }
 
-class door final : public shard_door {
+class door : public shard_door {
  public:
   enum class mode { answer, on_thread, hold, refuse };
 

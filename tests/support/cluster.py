@@ -20,10 +20,10 @@ def answered(ask):
     return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
 
 
-def back_up(node, directory):
+def back_up(node, directory, *options):
     """Once more where the lead of a shard moves while it is fetched."""
     def is_made():
-        made = run("backup", directory, "--url", node.base)
+        made = run("backup", directory, *options, "--url", node.base)
         assert made.returncode == 0 or "ask again" in made.stderr, made.stderr
         return made.returncode == 0
     wait_until(is_made, 60, "a backup")

@@ -297,7 +297,7 @@ def nothing_under_way(node):
     """Waits until no durable message waits for its receiver."""
     def rests():
         answer = node.get("/actuator/contexts", headers=node.as_manager)
-        return answer.ok and not any(c.get("outbox", 0) for c in answer.json())
+        return answer.ok and "Crema-Missing-Shards" not in answer.headers and not any(c.get("outbox", 0) for c in answer.json())
 
     wait_until(rests, 60, "nothing is under way")
 
@@ -306,9 +306,10 @@ def books_balance(node, deadline_s=60):
     """Waits until all that must agree does, and returns the books by name. A broken one fails at once."""
 
     def balanced():
-        told = node.get("/actuator/books").json()
+        answer = node.get("/actuator/books")
+        told = answer.json()
         assert told["status"] != "broken", told
-        return told["status"] == "balanced" and told["behind"] == 0 and told["books"]
+        return "Crema-Missing-Shards" not in answer.headers and told["status"] == "balanced" and told["behind"] == 0 and told["books"]
 
     return {book["name"]: book for book in wait_until(balanced, deadline_s, "balanced books")}
 

@@ -8,6 +8,8 @@ import { heartbeatMs } from "./site";
 
 export interface Source {
   isCurrent(): boolean;
+  /** It lacks the part of a shard that is unavailable. Streams do not have this. */
+  isIncomplete?(): boolean;
   /** Called several times a heartbeat: starts what is due. */
   tick(): void;
 }
@@ -17,13 +19,17 @@ export const CONFIRMED_FOR_MS = 1.5 * heartbeatMs;
 const TICK_MS = Math.min(1000, heartbeatMs / 4);
 
 export const isOutOfDate = signal(false);
+export const isIncomplete = signal(false);
 
 const sources = new Set<Source>();
 let ticks: ReturnType<typeof setInterval> | undefined;
 
 /** To be called when a source has changed, so that the page need not wait for the next tick. */
 export function updateFreshness(): void {
-  isOutOfDate.value = [...sources].some(source => !source.isCurrent());
+  isIncomplete.value = [...sources].some(source => source.isIncomplete?.());
+  // A stream needs all shards. While one is missing, frequent reads take its place.
+  const counted = [...sources].filter(source => !isIncomplete.peek() || source.isIncomplete);
+  isOutOfDate.value = counted.some(source => !source.isCurrent());
 }
 
 export function tickSources(): void {

@@ -65,8 +65,18 @@ export const versionOf = (row: object): string | undefined => versions.get(row);
 // Only the version and its history: a proxy that compresses makes the whole tag a weak one, which never matches.
 const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+(?:-[0-9a-f]{16})?)[-"]/)?.[1];
 
-async function answerOf<T>(path: string, init: RequestInit): Promise<T> {
+const partialAnswers = new WeakMap<AbortSignal, number>();
+
+/** How many of the reads with this signal lacked the part of an unavailable shard. */
+export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.get(reader) ?? 0;
+
+/** Reads with this signal may be partial. The caller must show when they are. */
+export const acceptPartial = (reader: AbortSignal): void => void partialAnswers.set(reader, 0);
+
+async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal): Promise<T> {
   const answer = await ask(path, init);
+  if (reader && partialAnswers.has(reader) && answer.headers.has("Crema-Missing-Shards"))
+    partialAnswers.set(reader, partialAnswersOf(reader) + 1);
   if (answer.status === 204) return undefined as T;
   const data = await answer.json().catch(why => {
     throw init.signal?.aborted ? why : new Problem(0, ""); // it broke off in the middle
@@ -97,7 +107,8 @@ const carry = <T>(command: Command) =>
 async function look<T>(path: string, given?: AbortSignal): Promise<T> {
   const limit = AbortSignal.timeout(ANSWERED_WITHIN_MS);
   const signal = given ? AbortSignal.any([given, limit]) : limit;
-  return answerOf<T>(path, { headers: accept, signal }).catch(why => {
+  const headers = given && partialAnswers.has(given) ? { ...accept, Prefer: "partial" } : accept;
+  return answerOf<T>(path, { headers, signal }, given).catch(why => {
     throw limit.aborted && !given?.aborted ? new Problem(0, "") : why;
   });
 }

@@ -2,6 +2,7 @@
 
 import type { Signal } from "@preact/signals";
 import { addSource, CONFIRMED_FOR_MS, isHidden, type Source, updateFreshness } from "./freshness";
+import { acceptPartial, partialAnswersOf } from "./node";
 import { asProblem, type Problem } from "./problem";
 import { heartbeatMs } from "./site";
 import { throttled } from "./throttled";
@@ -17,6 +18,7 @@ export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loa
 
 const AT_MOST_EVERY_MS = 400; // however many events come
 const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so they are read once more
+const PARTIAL_EVERY_MS = 2000; // no events come while a shard is missing
 
 /** It says nothing about the data, unlike "not found" or "forbidden". */
 const isFailure = ({ status, isOfTheWay }: Problem) => isOfTheWay || status === 429 || status >= 500;
@@ -28,6 +30,7 @@ export class Reading<T> implements Source {
   private askedAt = Date.now();
   private confirmedAt = Date.now();
   private hasChanged = false; // since the last read by the clock, which is for views that lag further
+  private isPartial = false;
   private retry: ReturnType<typeof setTimeout> | undefined;
   private late: ReturnType<typeof setTimeout> | undefined;
 
@@ -43,6 +46,7 @@ export class Reading<T> implements Source {
       clearTimeout(this.retry);
       clearTimeout(this.late);
     });
+    acceptPartial(end);
     addSource(this, end);
     this.again();
   }
@@ -65,13 +69,18 @@ export class Reading<T> implements Source {
     return problem ? !isFailure(problem) : Date.now() - this.confirmedAt < CONFIRMED_FOR_MS;
   }
 
+  isIncomplete(): boolean {
+    return this.isPartial;
+  }
+
   tick(): void {
     const { problem } = this.shown.peek();
     const isRefused = problem?.status === 401 || problem?.status === 403; // until somebody signs in
     if (this.answered < this.asked || isRefused) return;
-    const isFollowed = this.isFollowed() && !problem;
+    const isFollowed = this.isFollowed() && !problem && !this.isPartial;
+    const everyMs = this.isPartial ? Math.min(PARTIAL_EVERY_MS, heartbeatMs) : heartbeatMs;
     if (isFollowed) this.confirmedAt = Date.now();
-    if ((isFollowed && !this.hasChanged) || isHidden() || Date.now() - this.askedAt < heartbeatMs) return;
+    if ((isFollowed && !this.hasChanged) || isHidden() || Date.now() - this.askedAt < everyMs) return;
     this.hasChanged = false;
     this.again();
   }
@@ -80,6 +89,7 @@ export class Reading<T> implements Source {
     const turn = ++this.asked;
     const askedAt = Date.now();
     this.askedAt = askedAt;
+    const partialBefore = partialAnswersOf(this.end);
     const next = await this.read(this.end).then(
       data => ({ data, problem: undefined, loading: false }),
       why => ({ data: this.shown.peek().data, problem: asProblem(why), loading: false }),
@@ -87,6 +97,7 @@ export class Reading<T> implements Source {
     if (turn < this.answered || this.end.aborted) return; // a later question was answered first
     this.answered = turn;
     this.confirmedAt = askedAt;
+    if (!next.problem) this.isPartial = partialAnswersOf(this.end) > partialBefore;
     this.shown.value = next;
     updateFreshness();
     clearTimeout(this.retry);

@@ -250,6 +250,12 @@ export type components = {
             role: "leader" | "follower" | "learner" | "removed" | "none";
             /** Format: int64 */
             roundTripUs?: number;
+            /** @description Whether a drained node can be stopped. */
+            stop?: {
+                reasons: string[];
+                /** @enum {string} */
+                state: "safe" | "pending" | "unsafe";
+            };
             /** Format: int64 */
             upMs?: number;
             version?: string;

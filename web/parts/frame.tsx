@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { isOutOfDate } from "../core/freshness";
+import { isIncomplete, isOutOfDate } from "../core/freshness";
 import { useLoaded } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
@@ -71,7 +71,12 @@ function OutOfDate() {
   const isSignedIn = !signInNeeded.value;
   const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
   useLoaded(session.value && "/session", { read: loadSession, ...after });
-  return <div role="status">{isOutOfDate.value && isSignedIn && <p class="lost">{say("lost")}</p>}</div>;
+  return (
+    <div role="status">
+      {isOutOfDate.value && isSignedIn && <p class="lost">{say("lost")}</p>}
+      {isIncomplete.value && !isOutOfDate.value && isSignedIn && <p class="lost">{say("incomplete")}</p>}
+    </div>
+  );
 }
 
 export function Frame({ menus, children }: { menus: readonly Menu[]; children: ComponentChildren }) {

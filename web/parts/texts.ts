@@ -66,6 +66,10 @@ export const say = texts({
     "Connection lost: this page is not up to date. It keeps trying.",
     "연결이 끊어져 이 페이지는 최신 상태가 아닙니다. 계속 다시 시도합니다.",
   ],
+  incomplete: [
+    "This page is incomplete: some of the data are unavailable. It keeps trying.",
+    "일부 데이터를 사용할 수 없어 이 페이지는 불완전합니다. 계속 다시 시도합니다.",
+  ],
   signOut: ["Sign out", "로그아웃"],
   language: ["한국어", "English"],
   themeAuto: ["Colours: as the browser", "색상: 브라우저 설정"],

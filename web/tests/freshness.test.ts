@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { signal } from "@preact/signals";
 import { follow, type StreamState } from "../core/events";
-import { isOutOfDate, tickSources } from "../core/freshness";
+import { isIncomplete, isOutOfDate, tickSources } from "../core/freshness";
 import { Problem, read } from "../core/node";
 import { LOADING, type Loaded, Reading } from "../core/reading";
 import { loadSession, session, signInNeeded, signIns, signInWithToken } from "../core/session";
@@ -45,7 +45,7 @@ function following(t: TestContext): StreamState[] {
   return states;
 }
 
-function reading(t: TestContext, answer: () => Promise<number>, isFollowed = false) {
+function reading(t: TestContext, answer: (end: AbortSignal) => Promise<number>, isFollowed = false) {
   const end = new AbortController();
   t.after(() => end.abort());
   const shown = signal<Loaded<number>>(LOADING);
@@ -135,4 +135,17 @@ test("an expired sign-in keeps the page's person until somebody signs in", async
   const before = signIns.value;
   await signInWithToken("ey");
   assert.deepEqual([signInNeeded.value, signIns.value], [undefined, before + 1]);
+});
+
+test("while a shard is missing, the page says so, and reads again although its stream is open", async t => {
+  const pass = clockOf(t);
+  let headers: HeadersInit = { "Crema-Missing-Shards": "0" };
+  globalThis.fetch = async (_, init) =>
+    Response.json(1, { headers, status: new Headers(init?.headers).get("Prefer") === "partial" ? 200 : 503 });
+  reading(t, end => read("/drinks", end), true);
+  await until(() => isIncomplete.value);
+  await assert.rejects(read("/drinks"), { status: 503 }); // nothing would show that this one is partial
+  headers = {};
+  pass(0.5);
+  await until(() => !isIncomplete.value);
 });

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
 import { dayInShop, money as inCurrency } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";
-import { read } from "../../../web/core/node";
+import { partialAnswersOf, read } from "../../../web/core/node";
 import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
 import { nodeCurrency, shopZone } from "../../../web/core/site";
@@ -35,7 +35,9 @@ export const today = () => dayInShop(new Date(), timeZone());
 export const money = (amount: number) => inCurrency(amount / minorUnitsOf(currency()), currency());
 
 async function readSetUp(path: string, end: AbortSignal): Promise<true> {
-  [setUp.value] = rowsOf<SetUp & Numbered>(await read(path, end));
+  const partialBefore = partialAnswersOf(end);
+  const [row] = rowsOf<SetUp & Numbered>(await read(path, end));
+  if (row || partialAnswersOf(end) === partialBefore) setUp.value = row; // else it may be in the missing shard
   return true;
 }
 

@@ -5,8 +5,7 @@ import type { Collection, Declaration } from "../../core/declaration";
 import { ask, asProblem, changeHeaders, Problem, read, request, sleep } from "../../core/node";
 import { create, type Numbered, numbered, rowsOf } from "../../core/rows";
 import { prefix } from "../../core/site";
-import type { Bulkheads, Circuit, ClusterState, ContextState, CountedBooks, Fault, Spans } from "../answers";
-import { ofShard, shardsOf } from "../shards";
+import type { Bulkheads, Circuit, ContextState, CountedBooks, Fault, Spans } from "../answers";
 
 interface Undo {
   readonly method: "POST" | "PATCH" | "DELETE";
@@ -262,11 +261,8 @@ export class Lab {
   /** In every shard: orders go to any of them. */
   async fault(fields: Readonly<Record<string, unknown>>): Promise<void> {
     const body = { durationMs: LONGEST_MS, note: "drill", ...fields };
-    const shards = shardsOf(await orNothing<ClusterState>("/actuator/cluster")); // 404: it stands alone
-    for (const shard of shards.length > 0 ? shards : [undefined]) {
-      const { id } = await request<{ id: number }>("POST", ofShard("/actuator/faults", shard), { body });
-      this.back.add({ method: "DELETE", path: ofShard(`/actuator/faults/${id}`, shard) });
-    }
+    const { id } = await request<{ id: number }>("POST", "/actuator/faults", { body });
+    this.back.add({ method: "DELETE", path: `/actuator/faults/${id}` });
   }
 
   async stop(context: string): Promise<void> {

@@ -127,15 +127,8 @@ export function fieldsOf(group: Group, kind: Kind, parts: Parts): Field[] {
     },
   ];
   const choices = parts.shards.map(shard => ({ value: String(shard), label: String(shard) }));
-  if (choices.length > 0)
-    fields.push({
-      name: "shard",
-      label: say("shard"),
-      kind: "choice",
-      required: true,
-      choices,
-      hint: say("shardHint"),
-    });
+  if (choices.length > 0 && !kind.on.some(place => ["node", "nodes", "member"].includes(place)))
+    fields.push({ name: "shard", label: say("shard"), kind: "choice", choices, hint: say("shardHint") });
   const addNumber = (name: string, label: Parameters<typeof say>[0], more: Partial<Field>) =>
     fields.push({ name, label: say(label), kind: "number", ...more });
   if (kind.delay) {

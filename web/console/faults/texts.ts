@@ -26,7 +26,7 @@ export const say = texts({
   healAll: ["Heal all", "모두 복구"],
   add: ["Break something", "고장 내기"],
   shard: ["Shard", "샤드"],
-  shardHint: ["Each has actors and faults of its own.", "샤드마다 액터와 장애가 따로 있습니다."],
+  shardHint: ["Empty: all shards.", "비워 두면 모든 샤드에 적용됩니다."],
   inShard: ["in shard {shard}", "샤드 {shard}에서"],
   send: ["Start this fault", "장애 시작"],
   started: ["It is on.", "장애가 시작되었습니다."],
