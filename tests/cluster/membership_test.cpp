@@ -75,6 +75,19 @@ TEST_CASE("membership: given fewer replicas than nodes, then only who is placed 
   CHECK(refused.value().detail.find("is running") != std::string::npos);
 }
 
+TEST_CASE("membership: given a short log, then a learner still votes only once it has a state") {
+  leading_replica leader;
+  membership m;
+  const auto votes_with = [&](std::uint64_t applied) {
+    REQUIRE(m.consider(*leader, {"n2", {2, ""}, applied}, {}));
+    leader->advance();
+    return has(leader->who().voters, 2);
+  };
+  CHECK_FALSE(votes_with(0));
+  CHECK_FALSE(votes_with(0));
+  CHECK(votes_with(1));
+}
+
 TEST_CASE("membership: given a leader that was frozen, then nobody is silent for too long before there was time to be heard") {
   leading_replica leader;
   membership m;
