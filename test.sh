@@ -45,13 +45,14 @@ fi
 # actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
 # what C libraries allocate.
 if [[ -n $soak ]]; then
-  sanitizers=(asan)
+  sanitizers=(asan tsan)
   asan_tests=(storage cluster:threads)
-  chosen=(-R "$soaks|^(asan|fuzz)$")
+  tsan_tests=(cluster:threads)
+  chosen=(-R "$soaks|^(asan|tsan|fuzz)$")
 else
   sanitizers=(asan tsan)
   asan_tests=(http:server outbound cluster:links)
-  tsan_tests=(actors:threads http:server cluster:links cluster:threads)
+  tsan_tests=(actors:threads http:server cluster:links)
   chosen=(-R "$rest|^(asan|tsan)$" -E "$soaks")
   say "The rest: some 25 minutes on two processors"
   "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
@@ -79,7 +80,7 @@ for sanitizer in "${sanitizers[@]}"; do
   declare -n selected="${sanitizer}_tests"
   targets=("${selected[@]/:/_}")
   targets=("${targets[@]/%/_tests}")
-  [[ -z $soak ]] || targets+=(fuzzers)
+  [[ -z $soak || $sanitizer != asan ]] || targets+=(fuzzers)
   "$source_dir/tools/build.sh" "$sanitizer" "${targets[@]}"
   add_run "$sanitizer" "${fixed_layout[@]}" ctest --test-dir "$build/$sanitizer" --output-on-failure --no-tests=error -j "$(nproc)" \
     -R "^($(IFS='|'; echo "${selected[*]}")):"
