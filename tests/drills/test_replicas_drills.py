@@ -189,9 +189,10 @@ def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
         return [shard["leader"] for shard in (cluster.status(n1) or {"shards": []})["shards"]]
     wait_until(lambda: leaders()[:2] == ["n1", "n2"], 30, "they lead what they have")
     assert n1.get("/orders").status_code == 503
-    assert not n1.is_ready() and wait_until(leaders, 30)[2] == ""
+    wait_until(n1.is_ready, 30, "readiness for the other shards")
+    assert wait_until(leaders, 30)[2] == ""
     n3.start()
-    wait_until(n1.is_ready, 30)
+    wait_until(lambda: n1.get("/orders").ok, 30, "all shards answer")
     assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)
 
 
