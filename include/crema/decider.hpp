@@ -69,13 +69,14 @@ struct given {
   lookups* look_up = nullptr;
   std::string_view currency{};  ///< of amounts, unless the data name one: the setting shop.currency. Empty: there is none
 
-  /// Reference data: all aggregates with this state, by number. They have every change that was answered before this command came.
+  /// Reference data: all aggregates with this state, by number. They have every change that was answered before this command came,
+  /// unless that answer named this shard as pending (ADR 105).
   template <record State>
   std::span<const reference_row> all() const {
     return look_up->rows_of(type_of<State>());
   }
   /// Whether there is an aggregate with this state, of any context. Those that were answered before this command came are seen. With
-  /// several shards it asks all of them, so it is for rare commands.
+  /// several shards only all of them can say no, and the command fails while one is down. So it is for rare commands.
   template <record State>
   bool any() const {
     return look_up->has_any(type_of<State>());
