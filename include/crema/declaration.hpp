@@ -99,6 +99,7 @@ struct verb_declaration {
   const record_type* command = nullptr;
   std::string action{};                                  ///< of verb::action: the end of its path, "refund"
   std::function<bool(const void* state)> is_possible{};  ///< of verb::action; empty: always
+  std::string member{};                                  ///< of verb::create: it is for bodies that have this member; empty: for all others
 };
 
 /// What a role may do to the rows of a collection. What no grant says, only a manager may. docs/access.md.
@@ -321,6 +322,12 @@ struct book_declaration {
   std::vector<book_entry> entries{};
 };
 
+/// The reference aggregate that names the shop's currency and time zone. What it leaves out is as the settings say.
+struct locale_declaration {
+  std::uint16_t context = 0;
+  std::size_t currency = 0, time_zone = 0;  ///< positions in the state's field list
+};
+
 class system_declaration {
  public:
   std::string name;
@@ -332,6 +339,7 @@ class system_declaration {
   std::vector<view_declaration> views;
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
+  std::optional<locale_declaration> locale;
   std::vector<std::pair<std::string, bool>> event_marks;  ///< members that every object of the event feed carries besides
   text_formats formats;                                   ///< set by the command that serves or restores the system
 

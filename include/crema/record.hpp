@@ -111,6 +111,7 @@ struct field_spec {
   bool sparse = false;     ///< left out of answers while it is null
   bool personal = false;   ///< goes when its person is forgotten (crema restore --forget)
   bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
+  bool is_amount = false;  ///< an integer in minor units of the shop's currency
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
@@ -172,6 +173,8 @@ struct field_spec {
   field_spec&& hide() && { return marked(&field_spec::hidden); }
   field_spec&& is_personal() && { return marked(&field_spec::personal); }
   field_spec&& is_a(text_format f) && { return with(limited().format, f); }
+  /// For an integer that is an amount in the shop's currency. CSV files have it in major units, with the currency.
+  field_spec&& in_minor_units() && { return with(is_amount, true); }
   field_spec&& may_be_left_out() && { return with(omittable, true); }
   /// For an optional field that few records have. JSON answers leave it out while it is null, and CSV files have no column for it.
   field_spec&& omitted_if_null() && { return with(sparse, true); }
@@ -618,6 +621,19 @@ struct hidden : Field {
     for (auto& f : all) f.mark(&field_spec::hidden);
     return all;
   }
+};
+
+/// The same field, which compose() leaves at its default if none of the sources has it.
+template <class Field>
+struct or_default : Field {
+  using parts = or_default;
+
+  template <class... From>
+  static or_default of([[maybe_unused]] const From&... from) {
+    return {detail::part_of<Field>(Field{}, from...)};
+  }
+  template <class From>
+  static constexpr bool any_in = detail::has_part<Field, From>();
 };
 
 /// A text as an argument of a template.

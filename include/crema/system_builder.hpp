@@ -179,6 +179,12 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   context_builder& on_create() {
     return on(verb::create, {}, type_of<Command>());
   }
+  /// Another form of the request, for bodies that have this member. Declare it after the plain form; grants call both "create".
+  template <record Command>
+  context_builder& on_create(std::string member) {
+    on_create<Command>().resource().verbs.back().member = std::move(member);
+    return *this;
+  }
   template <record Command>
   context_builder& on_status(std::string status) {
     return on(verb::patch, std::move(status), type_of<Command>());
@@ -250,6 +256,12 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Its aggregates are few, and seldom change: every decider may read them all (given::all), without a message, in any shard.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
+    return *this;
+  }
+  /// These texts of its first aggregate override the settings shop.currency and shop.timeZone in CSV files.
+  template <class Currency, class TimeZone>
+  context_builder& sets_locale(Currency currency, TimeZone time_zone) {
+    system_->locale = {self().index, detail::position_of<State>(currency), detail::position_of<State>(time_zone)};
     return *this;
   }
   /// While test(const State&) holds, the aggregate waits for a result. A request with `Prefer: wait=5` is answered when that ends.
