@@ -5,10 +5,10 @@ import { type ComponentType, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { consolePages } from "./console/pages";
 import { applyPreferences } from "./core/preferences";
-import { place, startRouter } from "./core/router";
+import { go, place, startRouter } from "./core/router";
 import { awaitSession, identityOf, session, signInNeeded, watchSession } from "./core/session";
 import { systemName } from "./core/site";
-import { findPage, type Page, type PageProps, pagesOfSystem } from "./pages";
+import { findPage, type Page, type PageProps, pagesOfSystem, type Storefront, useStorefront } from "./pages";
 import { Frame } from "./parts/frame";
 import { Empty, Loading } from "./parts/shown";
 import { say } from "./parts/texts";
@@ -29,10 +29,13 @@ async function beginAnew(): Promise<never> {
   return new Promise(() => undefined);
 }
 
-function Present({ page, rest }: { page: Page; rest: string }) {
+function Present({ page, rest, brand }: { page: Page; rest: string; brand: string }) {
   const [loaded, setLoaded] = useState<{ page: Page; Draw: ComponentType<PageProps> }>();
+  const title = `${page.title()} · ${brand}`;
   useEffect(() => {
-    document.title = `${page.title()} · Crema`;
+    document.title = title;
+  }, [title]);
+  useEffect(() => {
     let wanted = true;
     page
       .load()
@@ -45,23 +48,46 @@ function Present({ page, rest }: { page: Page; rest: string }) {
   return loaded?.page === page ? <loaded.Draw key={rest} rest={rest} /> : <Loading />;
 }
 
-function App() {
+function Redirect({ to }: { to: string }) {
+  useEffect(() => go(to, { replace: true }), [to]);
+  return <Loading />;
+}
+
+const isOfConsole = (page: Page | undefined) => page !== undefined && consolePages.includes(page);
+
+function frameOf(page: Page | undefined, hasStorefront: boolean) {
+  return page?.frame ?? (hasStorefront && !isOfConsole(page) ? "compact" : "console");
+}
+
+function Site({ found, storefront }: { found: ReturnType<typeof findPage>; storefront: Storefront | undefined }) {
   const now = session.value;
-  const found = findPage(pages, place.value.path);
-  const needsSignIn = signInNeeded.value !== undefined;
-  const hasPage = now !== undefined && (!now.asks || now.signedIn);
+  const page = found?.page;
+  const brand = storefront?.name ?? "Crema";
+  const isPublic = page?.isPublic?.() === true;
+  const needsSignIn = signInNeeded.value !== undefined && !isPublic;
+  const hasPage = !now?.asks || now.signedIn || isPublic;
   // After a sign-in has expired, the page is only hidden: the same person finds it again as it was, with all that was typed.
   return (
-    <Frame menus={hasPage && !needsSignIn ? menus : []}>
-      {!now && <Loading />}
+    <Frame kind={frameOf(page, storefront !== undefined)} brand={brand} menus={hasPage && !needsSignIn ? menus : []}>
       {needsSignIn && <SignIn />}
       {hasPage && (
-        <div key={identityOf(now)} hidden={needsSignIn}>
-          {found ? <Present {...found} /> : <Empty>{say("notFound")}</Empty>}
+        <div key={isPublic ? "public" : identityOf(now)} hidden={needsSignIn}>
+          {found ? <Present {...found} brand={brand} /> : <Empty>{say("notFound")}</Empty>}
         </div>
       )}
     </Frame>
   );
+}
+
+function App() {
+  const found = findPage(pages, place.value.path);
+  const loaded = useStorefront();
+  const storefront = loaded === "loading" ? undefined : loaded;
+  // The console never waits for the system's data: operators need it most when those are unavailable.
+  const isLoading = !session.value || (loaded === "loading" && !isOfConsole(found?.page));
+  const home = found?.page === welcome ? storefront?.home : undefined;
+  if (isLoading || home) return <main class="none">{home ? <Redirect to={home} /> : <Loading />}</main>;
+  return <Site found={found} storefront={storefront} />;
 }
 
 applyPreferences();

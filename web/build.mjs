@@ -36,7 +36,7 @@ const systems = {
     build.onLoad({ filter: /.*/, namespace: "systems" }, () => {
       const files = process.argv.includes("--generic") ? [] : ofSystems("pages", /\/pages\.ts$/);
       const found = files.map(file => ({ file, name: file.split(path.sep)[0] }));
-      const imports = found.map(({ file, name }) => `import { pages as ${name} } from "./${file}";`);
+      const imports = found.map(({ file, name }) => `import * as ${name} from "./${file}";`);
       const names = found.map(({ name }) => name).join(", ");
       return { contents: `${imports.join("\n")}\nexport default { ${names} };`, resolveDir: behaviors, loader: "ts" };
     });

@@ -18,13 +18,34 @@ export interface Page {
   readonly roles?: readonly string[];
   /** Not in the menu: other pages lead there. */
   readonly unlisted?: boolean;
+  /** Whether it is shown without a sign-in. */
+  readonly isPublic?: () => boolean;
+  /** "compact": a header of one line. "none": the page has the whole screen. By default, see Storefront. */
+  readonly frame?: "compact" | "none";
+}
+
+/** A business with a name of its own. Its pages have a compact header with that name, in place of the console's navigation. */
+export interface Storefront {
+  readonly name: string;
+  /** The path of the page that the reader starts on. */
+  readonly home: string;
+}
+
+/** What behaviors/SYSTEM/pages/pages.ts exports. */
+export interface SystemPages {
+  readonly pages: readonly Page[];
+  /** A hook. Undefined: there is no storefront. */
+  readonly useStorefront?: () => Storefront | "loading" | undefined;
 }
 
 /** Those of behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
-export const pagesOfSystem: readonly Page[] = ofSystems[systemName] ?? [];
+export const pagesOfSystem: readonly Page[] = ofSystems[systemName]?.pages ?? [];
+
+export const useStorefront = ofSystems[systemName]?.useStorefront ?? (() => undefined);
 
 /** Whether the reader is shown a link to it. */
-export const isListed = ({ unlisted, roles }: Page) => !unlisted && (!roles || hasRole(...roles));
+export const isListed = ({ unlisted, roles, isPublic }: Page) =>
+  !unlisted && (!roles || isPublic?.() || hasRole(...roles));
 
 /** The page whose path begins the address, and what is behind it. */
 export function findPage(pages: readonly Page[], path: string): { page: Page; rest: string } | undefined {

@@ -22,8 +22,8 @@ export function parseTime(text: string): Date {
   return new Date(text.replace(/\+0000$/, "Z"));
 }
 
-export const exactTime = (at: Date) =>
-  new Intl.DateTimeFormat(locale(), { dateStyle: "medium", timeStyle: "medium" }).format(at);
+export const exactTime = (at: Date, timeZone?: string) =>
+  new Intl.DateTimeFormat(locale(), { dateStyle: "medium", timeStyle: "medium", timeZone }).format(at);
 
 /** A moment on the axis of a chart, in seconds since 1970. */
 export const axisTime = (seconds: number) =>

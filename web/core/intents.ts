@@ -22,6 +22,8 @@ export interface Command {
   readonly waitS?: number | undefined;
   /** Its body stands nowhere but in the request, so nobody can send it again after the page was loaded anew. */
   readonly isSecret?: boolean | undefined;
+  /** Its Idempotency-Key, for a page that stores the command itself because it needs the answer after a reload. */
+  readonly key?: string | undefined;
 }
 
 interface Intent extends Command {
@@ -66,7 +68,8 @@ export function forgetIntents(): void {
   keep([]);
 }
 
-function newKey(): string {
+/** 128 random bits as 32 hex digits. */
+export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, "0")).join("");
 }
 
@@ -74,7 +77,12 @@ function intentOf(command: Command): Intent {
   const alive = intents.filter(isAlive);
   const isSame = (one: Command) =>
     one.method === command.method && one.path === command.path && one.body === command.body;
-  const intent = alive.find(isSame) ?? { ...command, key: newKey(), since: Date.now(), outcome: "not-done" };
+  const intent = alive.find(isSame) ?? {
+    ...command,
+    key: command.key ?? newKey(),
+    since: Date.now(),
+    outcome: "not-done",
+  };
   keep([...alive.filter(one => one !== intent), intent]);
   return intent;
 }

@@ -17,6 +17,7 @@ interface Options {
   /** The body is written nowhere: a card number. */
   readonly isSecret?: boolean;
   readonly waitS?: Command["waitS"];
+  readonly key?: Command["key"];
 }
 
 async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
@@ -41,9 +42,17 @@ export const unauthorized = signal(0);
 
 const isManagement = (path: string) => path.startsWith("/actuator/") && managementToken.peek() !== "";
 
+/**
+ * The path as a guest asks for it, whoever is signed in. It can be used wherever a path can, so each guest key has its own reads, streams
+ * and intents. The key is sent as a header, never in the URL.
+ */
+export const asGuest = (key: string, path: string) => `guest:${key}${path}`;
+
 /** Sends one request. Throws a Problem for everything but success; status 0: nobody answered. */
-export async function ask(path: string, init: RequestInit = {}): Promise<Response> {
+export async function ask(target: string, init: RequestInit = {}): Promise<Response> {
+  const [, guestKey, path = target] = target.match(/^guest:(\w+)(.*)$/) ?? [];
   const headers = new Headers(init.headers);
+  if (guestKey) headers.set("Crema-Guest-Key", guestKey);
   if (isManagement(path)) headers.set("Authorization", `Bearer ${managementToken.peek()}`);
   let answer: Response;
   try {
@@ -118,12 +127,12 @@ async function look<T>(path: string, given?: AbortSignal): Promise<T> {
  * is carried out once; what operators do is sent once, as the node takes no key with it.
  */
 export async function request<T>(method: Method, path: string, options: Options = {}): Promise<T> {
-  const { signal, ifMatch, isSecret, waitS } = options;
+  const { signal, ifMatch, isSecret, waitS, key } = options;
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   if (method === "GET") return look<T>(path, signal);
   if (/^\/(actuator|session)/.test(path))
     return answerOf<T>(path, { method, headers: changeHeaders, body: body ?? null });
-  return carry<T>({ method, path, body, ifMatch, isSecret, waitS });
+  return carry<T>({ method, path, body, ifMatch, isSecret, waitS, key });
 }
 
 /** Goes on with what was under way when this page was loaded anew. */

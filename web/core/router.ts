@@ -47,8 +47,8 @@ export function startRouter(): void {
     if (!link || link.target || link.download || !isPlainClick(event)) return;
     const url = new URL(link.href);
     const isOurs = url.origin === location.origin && url.pathname.startsWith(root);
-    if (!isOurs || (url.hash && url.pathname === location.pathname)) return;
+    if (!isOurs || (url.hash && url.pathname + url.search === location.pathname + location.search)) return;
     event.preventDefault();
-    go(url.pathname.slice(root.length) + url.search);
+    go(url.pathname.slice(root.length) + url.search + url.hash);
   });
 }

@@ -11,28 +11,34 @@ import { findPage, isListed, type Page } from "../pages";
 import { Act } from "./act";
 import { Notices } from "./notices";
 import { say } from "./texts";
+import "./frame.css";
 
 interface Menu {
   readonly title: string;
   readonly pages: readonly Page[];
 }
 
-function Links({ title, pages }: Menu) {
-  const here = findPage(pages, place.value.path)?.page;
+function Links({ pages, here }: { pages: readonly Page[]; here: Page | undefined }) {
+  return (
+    <ul>
+      {pages.map(page => (
+        <li key={page.path}>
+          <a href={href(page.path)} aria-current={page === here ? "page" : undefined}>
+            {page.title()}
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Section({ title, pages }: Menu) {
   const shown = pages.filter(isListed);
   if (shown.length === 0) return null;
   return (
     <section>
       <h2>{title}</h2>
-      <ul>
-        {shown.map(page => (
-          <li key={page.path}>
-            <a href={href(page.path)} aria-current={page === here ? "page" : undefined}>
-              {page.title()}
-            </a>
-          </li>
-        ))}
-      </ul>
+      <Links pages={shown} here={findPage(pages, place.value.path)?.page} />
     </section>
   );
 }
@@ -40,11 +46,19 @@ function Links({ title, pages }: Menu) {
 const themes: readonly Theme[] = ["auto", "light", "dark"];
 const themeNames = { auto: "themeAuto", light: "themeLight", dark: "themeDark" } as const;
 
-function Choices() {
-  const now = session.value;
+function LanguageButton() {
   const nextLanguage = () => {
     language.value = language.value === "ko" ? "en" : "ko";
   };
+  return (
+    <button type="button" class="quiet" onClick={nextLanguage}>
+      {say("language")}
+    </button>
+  );
+}
+
+function Choices({ children }: { children?: ComponentChildren }) {
+  const now = session.value;
   const nextTheme = () => {
     theme.value = themes[(themes.indexOf(theme.value) + 1) % themes.length] ?? "auto";
   };
@@ -56,9 +70,7 @@ function Choices() {
           {say("signOut")}
         </Act>
       )}
-      <button type="button" class="quiet" onClick={nextLanguage}>
-        {say("language")}
-      </button>
+      {children}
       <button type="button" class="quiet" onClick={nextTheme}>
         {say(themeNames[theme.value])}
       </button>
@@ -67,43 +79,116 @@ function Choices() {
 }
 
 // The frame has a source of its own, so that a page without data also learns that the node is gone or the sign-in has expired.
-function OutOfDate() {
+function OutOfDate({ hasPage }: { hasPage: boolean }) {
   const isSignedIn = !signInNeeded.value;
   const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
   useLoaded(session.value && "/session", { read: loadSession, ...after });
   return (
     <div role="status">
-      {isOutOfDate.value && isSignedIn && <p class="lost">{say("lost")}</p>}
-      {isIncomplete.value && !isOutOfDate.value && isSignedIn && <p class="lost">{say("incomplete")}</p>}
+      {isOutOfDate.value && hasPage && <p class="lost">{say("lost")}</p>}
+      {isIncomplete.value && !isOutOfDate.value && hasPage && <p class="lost">{say("incomplete")}</p>}
     </div>
   );
 }
 
-export function Frame({ menus, children }: { menus: readonly Menu[]; children: ComponentChildren }) {
-  const [open, setOpen] = useState(false);
-  const toggle = () => setOpen(!open);
-  useEffect(() => setOpen(false), [place.value.path]);
+interface NavigationProps {
+  readonly brand: string;
+  /** The system's, then the console's. None while no page is shown. */
+  readonly menus: readonly Menu[];
+}
+
+function useMenuButton() {
+  const [isOpen, setOpen] = useState(false);
+  useEffect(() => setOpen(false), [place.value]);
+  const button = {
+    class: "quiet menu",
+    "aria-expanded": isOpen,
+    "aria-controls": "menu",
+    onClick: () => setOpen(!isOpen),
+  };
+  return { isOpen, button };
+}
+
+function ConsoleNavigation({ brand, menus }: NavigationProps) {
+  const { isOpen, button } = useMenuButton();
   return (
     <>
-      <a class="skip" href="#content">
-        {say("skip")}
-      </a>
       <header>
         <a class="brand" href={href("")}>
-          Crema
+          {brand}
         </a>
-        <button type="button" class="quiet menu" aria-expanded={open} aria-controls="menu" onClick={toggle}>
+        <button type="button" {...button}>
           {say("menu")}
         </button>
-        <Choices />
+        <Choices>
+          <LanguageButton />
+        </Choices>
       </header>
-      <nav id="menu" class={open ? "open" : ""} aria-label={say("menu")}>
+      <nav id="menu" class={isOpen ? "open" : ""} aria-label={say("menu")}>
         {menus.map(menu => (
-          <Links key={menu.title} {...menu} />
+          <Section key={menu.title} {...menu} />
         ))}
       </nav>
-      <main id="content" tabIndex={-1}>
-        <OutOfDate />
+    </>
+  );
+}
+
+const LINKS_IN_HEADER = 5;
+
+function CompactNavigation({ brand, menus: [own, ...others] }: NavigationProps) {
+  const { isOpen, button } = useMenuButton();
+  const pages = own?.pages.filter(page => page.path !== "" && isListed(page)) ?? [];
+  const here = findPage(pages, place.value.path)?.page;
+  // Every other menu is one link, to its first page.
+  const entrances = others.flatMap(menu =>
+    menu.pages
+      .filter(isListed)
+      .slice(0, 1)
+      .map(page => ({ ...page, title: () => menu.title })),
+  );
+  return (
+    <>
+      <header class="compact">
+        <a class="brand" href={href("")}>
+          {brand}
+        </a>
+        {pages.length > 1 && <Links pages={pages.slice(0, LINKS_IN_HEADER)} here={here} />}
+        <LanguageButton />
+        <button type="button" {...button} aria-label={say("menu")}>
+          <svg width="20" height="20" viewBox="0 0 20 20" aria-hidden="true">
+            <path d="M2 4h16M2 10h16M2 16h16" stroke="currentColor" stroke-width="2" stroke-linecap="round" />
+          </svg>
+        </button>
+      </header>
+      <nav id="menu" class={isOpen ? "compact open" : "compact"} aria-label={say("menu")}>
+        <Links pages={[...pages, ...entrances]} here={here} />
+        <Choices />
+      </nav>
+    </>
+  );
+}
+
+interface Props extends NavigationProps {
+  readonly kind: "console" | "compact" | "none";
+  readonly children: ComponentChildren;
+}
+
+export function Frame({ kind, children, ...navigation }: Props) {
+  // The link leaves the address as it is: the fragment may be a key.
+  const skip = (event: Event) => {
+    event.preventDefault();
+    document.querySelector("main")?.focus();
+  };
+  return (
+    <>
+      {/* biome-ignore lint/a11y/useValidAnchor: screen readers expect a link here */}
+      <a class="skip" href="#content" onClick={skip}>
+        {say("skip")}
+      </a>
+      {kind === "console" && <ConsoleNavigation {...navigation} />}
+      {kind === "compact" && <CompactNavigation {...navigation} />}
+      <main id="content" class={kind} tabIndex={-1}>
+        <OutOfDate hasPage={navigation.menus.length > 0} />
         {children}
       </main>
       <Notices />

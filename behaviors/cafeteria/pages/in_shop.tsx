@@ -3,12 +3,13 @@
 import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
 import { dayInShop, money as inCurrency } from "../../../web/core/format";
-import { useLoaded } from "../../../web/core/live";
-import { partialAnswersOf, read } from "../../../web/core/node";
+import { newKey } from "../../../web/core/intents";
+import { anyEventOf, LOADING, type Loaded, useLoaded } from "../../../web/core/live";
+import { asGuest, partialAnswersOf, read } from "../../../web/core/node";
 import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole } from "../../../web/core/session";
+import { hasRole, session, signInNeeded } from "../../../web/core/session";
 import { nodeCurrency, shopZone } from "../../../web/core/site";
-import type { PageProps } from "../../../web/pages";
+import type { PageProps, Storefront } from "../../../web/pages";
 import { Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 
@@ -23,7 +24,7 @@ const notTwo: Readonly<Record<number, string>> = {
 export const minorUnitsOf = (currency: string): number =>
   currency ? 10 ** Number(Object.entries(notTwo).find(([, codes]) => codes.includes(currency))?.[0] ?? 2) : 1;
 
-export type SetUp = components["schemas"]["shop"];
+export type SetUp = components["schemas"]["shop"] & { name?: string };
 
 export const setUp = signal<SetUp | undefined>(undefined);
 
@@ -41,12 +42,42 @@ async function readSetUp(path: string, end: AbortSignal): Promise<true> {
   return true;
 }
 
+/** A café that is set up has a name. Only such a café takes orders from guests. */
+export const isCafe = () => Boolean(setUp.value?.name);
+
+// One for the browser, so that its tabs share their streams. No order belongs to it.
+function browsingKey(): string {
+  const key = localStorage.getItem("crema.browsingKey") ?? newKey();
+  localStorage.setItem("crema.browsingKey", key);
+  return key;
+}
+
+/** For the shop, the menu and its pictures: a reader without a role in the shop reads them as a guest. */
+export const publicPath = (path: string) =>
+  !signInNeeded.value && hasRole("manager", "barista", "customer") ? path : asGuest(browsingKey(), path);
+
+function homePage(): string {
+  if (hasRole("manager", "customer")) return "shop";
+  if (hasRole("barista")) return "counter";
+  return hasRole("display") ? "wall" : "shop";
+}
+
+let reading: ReturnType<typeof useLoaded<true>> = [signal<Loaded<true>>(LOADING), () => undefined];
+
+/** Keeps `setUp` current for all pages. The application calls it before it draws any of them. */
+export function useStorefront(): Storefront | "loading" | undefined {
+  reading = useLoaded(session.value && "/shops", {
+    read: (path, end) => readSetUp(publicPath(path), end),
+    ...(!signInNeeded.value && hasRole("manager", "barista") && { after: anyEventOf("shop") }),
+  });
+  if (reading[0].value.loading) return "loading";
+  const name = setUp.value?.name;
+  return name ? { name, home: homePage() } : undefined;
+}
+
 export const inShop = (Page: ComponentType<PageProps>) =>
   function InShop(props: PageProps) {
-    const [loaded, again] = useLoaded("/shops", {
-      read: readSetUp,
-      ...(hasRole("manager") && { after: { when: event => event.context === "shop" } }),
-    });
+    const [loaded, again] = reading;
     return (
       <Shown of={loaded} onRetry={again}>
         {() => <Page {...props} />}

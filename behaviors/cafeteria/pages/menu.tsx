@@ -3,16 +3,22 @@
 import { anyEventOf, useLoaded } from "../../../web/core/live";
 import { read } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
-import { type Numbered, rowsOf } from "../../../web/core/rows";
-import type { components } from "./schema";
+import { rowsOf } from "../../../web/core/rows";
+import type { Product } from "./basket";
+import { publicPath } from "./in_shop";
 
-export type Product = Pick<components["schemas"]["product"], "productName" | "price" | "soldOut"> & Numbered;
+export type { Product };
 
-export const useMenu = () =>
-  useLoaded("/products?size=1000", {
-    read: async (path, end) => rowsOf<Product>(await read(path, end)),
-    after: anyEventOf("menu"),
+const byPosition = (a: Product, b: Product) => (a.position ?? 0) - (b.position ?? 0) || a.id - b.id;
+
+/** All products, in the order of the menu. */
+export function useMenu() {
+  const { stream, when } = anyEventOf("menu");
+  return useLoaded<readonly Product[]>("/products?size=1000", {
+    read: async (path, end) => [...rowsOf<Product>(await read(publicPath(path), end))].sort(byPosition),
+    after: { stream: publicPath(stream), when },
   });
+}
 
 interface Drink {
   /** As the API has it: `productName`. */

@@ -4,6 +4,8 @@ import { hasRole } from "../../../web/core/session";
 import type { Page } from "../../../web/pages";
 import { say } from "./texts";
 
+export { useStorefront } from "./in_shop";
+
 const customers = ["customer", "manager"];
 
 export const pages: readonly Page[] = [
