@@ -516,6 +516,7 @@ std::optional<std::string> contradiction_in(const values& v) {
     return "notify.adapter is webhook, but notify.webhookUrl is not set";
   for (const std::string needed : {"notify.smtp.url", "notify.smtp.from"})
     if (v.get_text("notify.adapter") == "smtp" && !has(needed)) return "notify.adapter is smtp, but " + needed + " is not set";
+  if (has("notify.smtp.url") && !has("notify.smtp.from")) return "notify.smtp.url is set, but notify.smtp.from is not";
 
   const auto& origins = v.get_list("http.corsOrigins");
   if (v.get_bool("http.corsCredentials") && std::find(origins.begin(), origins.end(), "*") != origins.end())

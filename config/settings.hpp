@@ -132,7 +132,9 @@ struct node_settings {
   feed::feed_settings feed;
   kafka::listener_settings kafka;
 
-  bool posts_notifications() const { return notify_by == "webhook" || notify_by == "smtp"; }
+  bool posts_notifications() const { return notify_by == "webhook" || sends_mail(); }
+  /// Beside an external service, e-mail is for the notifications that have no `to`.
+  bool sends_mail() const { return notify_by != "log" && notify_by != "webhook" && !smtp.url.empty(); }
 };
 
 /// What all systems of a process have in common.

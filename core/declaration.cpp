@@ -106,11 +106,25 @@ void check_action(const resource_declaration& r, const verb_declaration& v) {
   }
 }
 
+void check_create(const resource_declaration& r, const verb_declaration& v) {
+  const auto form = "on_create<" + std::string(v.command->name) + "> of '" + r.collection + "' ";
+  const auto& first = *std::ranges::find(r.verbs, verb::create, &verb_declaration::on);
+  if (!first.member.empty()) mistake(form + "names a member; declare the plain form before it");
+  if (&v == &first) return;
+  for (const auto* other = &first; other != &v; ++other)
+    if (other->on == verb::create && (other->member == v.member || other->command->find(v.member) != nullptr))
+      mistake(form + "cannot be told from '" + std::string(other->command->name) + "'; name a member that only its command has");
+  if (const auto* const f = v.command->find(v.member); f == nullptr || f->hidden || !f->required)
+    mistake(form + "names '" + v.member + "', which its command does not require; name a field that has .must()");
+}
+
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
   if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', as the number of each row is already");
-  for (const auto& v : r.verbs)
+  for (const auto& v : r.verbs) {
+    if (v.on == verb::create) check_create(r, v);
     if (v.on == verb::action) check_action(r, v);
+  }
   std::set<std::string> finders;
   for (const auto& f : r.finders) {
     if (!finders.insert(f.name).second) mistake("'" + r.collection + "' has two finders called '" + f.name + "'");

@@ -385,6 +385,8 @@ class sent_back {
     if (row_ == nullptr) row_ = shown_->make();
     if (sent.is_null())
       f.set(row_.get(), scalar{});
+    else if (f.kind == field_kind::text && sent == "")  // a row may lack a text that a request must have
+      f.set(row_.get(), std::string_view());
     else if (auto why = set_field(f, row_.get(), sent, origin::sent_back))
       return why;
     fields_.push_back(static_cast<std::size_t>(&f - shown_->fields.data()));

@@ -21,6 +21,7 @@ using nlohmann::json;
 using namespace std::chrono_literals;
 
 constexpr std::size_t template_code_max = 20;
+constexpr std::size_t text_length_max = 700;  // a message has 1,000 characters at most, with those of its template
 
 enum result_code : int {
   success = 0,
@@ -71,10 +72,19 @@ std::string messages_path(const call_context& x) {
   return "/alimtalk/v2.3/appkeys/" + percent_encoded(setting_text(*x.settings, "appKey")) + "/messages";
 }
 
+std::string shortened(const std::string& text) {
+  std::size_t length = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const bool begins_character = (static_cast<unsigned char>(text[at]) & 0xC0U) != 0x80U;
+    if (begins_character && ++length > text_length_max) return text.substr(0, at) + "…";
+  }
+  return text;
+}
+
 http_request make_message(const notification& n, const call_context& x) {
   auto recipient = n.to;
   std::erase_if(recipient, [](char c) { return c < '0' || c > '9'; });
-  const json parameters{{"number", std::to_string(n.number)}, {"status", n.status}, {"text", n.text}};
+  const json parameters{{"number", std::to_string(n.number)}, {"status", n.status}, {"text", shortened(n.text)}};
   const json body{{"senderKey", setting_text(*x.settings, "senderKey")},
                   {"templateCode", template_code(n, *x.settings)},
                   {"senderGroupingKey", x.key},

@@ -90,10 +90,10 @@ struct active_call {
 
   bool is_notification() const { return message->payload.as<notification>() != nullptr; }
 
-  // Who backs off together: the notifications to one person, or the calls of one aggregate.
+  // Who backs off together: the notifications to one person, or else one group. An empty `to` is shared by all guests.
   std::string receiver() const {
     const auto* n = message->payload.as<notification>();
-    return n != nullptr ? n->to : std::to_string(what.group);
+    return n != nullptr && !n->to.empty() ? n->to : std::to_string(what.group);
   }
 };
 

@@ -466,7 +466,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     for (const auto& n : shared_.system.notifications) {
       auto text = n.event == &event.type() ? n.make(event.data(), meta) : std::nullopt;
       if (!text) continue;
-      if (const auto& service = shared_.settings.notification_service; !service.empty())
+      if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty())
         add_call({value::of(std::move(*text)), service});
       else
         add({n.context, who_.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));

@@ -81,7 +81,8 @@ stored_message_ptr decode(std::string_view bytes, const type_catalog& types) {
 // What takes its messages one after the other: an aggregate, the receiver of notifications, or a service those of one aggregate.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
-  if (m.call && n == nullptr) return std::to_string(m.to.context) + "/" + std::to_string(m.from.context) + "/" + std::to_string(m.from.id);
+  if (n != nullptr ? n->to.empty() : m.call != nullptr)
+    return std::to_string(m.to.context) + "/" + std::to_string(m.from.context) + "/" + std::to_string(m.from.id);
   return std::to_string(m.to.context) + "/" + (n != nullptr ? n->to : m.to.key.empty() ? std::to_string(m.to.id) : m.to.key);
 }
 

@@ -27,9 +27,11 @@ std::vector<std::uint16_t> receivers_behind(const system_declaration& system, st
     look_at.pop_back();
     for (const auto& p : system.policies)
       if (c.evolver_of(*p.event) != nullptr) add(p.receiver, true);
-    for (const auto& n : system.notifications)
-      if (c.evolver_of(*n.event) != nullptr)
-        add(notification_service.empty() ? n.context : system.context_named(notification_service).index, false);
+    for (const auto& n : system.notifications) {
+      if (c.evolver_of(*n.event) == nullptr) continue;
+      add(n.context, false);
+      if (!notification_service.empty()) add(system.context_named(notification_service).index, false);
+    }
   }
   return found;
 }

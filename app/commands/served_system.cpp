@@ -134,7 +134,7 @@ telemetry::trace_settings trace_settings_of(const config::node_settings& s) {
 std::shared_ptr<notification_sink> sink_of(const config::node_settings& s, const shared_parts& shared) {
   if (s.notify_by == "webhook") return std::make_shared<outbound::webhook_sink>(shared.client, s.webhook);
   const auto log = std::make_shared<actors::log_sink>();
-  if (s.notify_by == "smtp") return std::make_shared<outbound::smtp_sink>(shared.client, s.smtp, log);
+  if (s.sends_mail()) return std::make_shared<outbound::smtp_sink>(shared.client, s.smtp, log);
   return log;
 }
 

@@ -147,7 +147,10 @@ json command_body(const resource_declaration& r, verb on) {
   for (const auto& v : r.verbs) {
     if (v.on != on) continue;
     choices.push_back(schema_ref(std::string(v.command->name)));
-    if (auto body = example_body(v); !body.is_null()) examples[std::string(v.command->name)] = {{"value", std::move(body)}};
+    // Examples are sorted by name, and tools show the first. That must be the plain form's.
+    const auto& plain = *std::ranges::find(r.verbs, on, &verb_declaration::on);
+    const auto name = v.member.empty() ? std::string(v.command->name) : std::string(plain.command->name) + "_with_" + v.member;
+    if (auto body = example_body(v); !body.is_null()) examples[name] = {{"value", std::move(body)}};
   }
   auto media = as_json(choices.size() == 1 ? choices[0] : json{{"anyOf", choices}});
   if (!examples.empty()) media["application/json"]["examples"] = std::move(examples);

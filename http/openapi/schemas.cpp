@@ -122,6 +122,7 @@ void add_sent(json& object, const field_list& fields) {
 json answered_property(const field_spec& f, time_form times) {
   auto property = property_of(f, times);
   if (f.kind == field_kind::date && !f.required) add_null(property);  // a day that is not known yet
+  if (f.personal) property.erase("minLength");                        // a row may belong to nobody
   if (f.kind == field_kind::record) add_answered(property, f.parts, times);
   if (f.kind == field_kind::list) {
     property["items"] = answered_property(f.parts.front(), times);

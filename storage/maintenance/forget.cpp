@@ -21,7 +21,7 @@ std::map<std::string_view, const field_spec*> personal_texts_of(const system_dec
   for (const auto& c : system.contexts)
     for (const auto& e : c.events)
       for_each_field(e.type->fields, [&](const field_spec& f) {
-        if (f.personal && !f.hidden && f.kind == field_kind::text) names.emplace(f.name, &f);
+        if (f.personal && f.kind == field_kind::text) names.emplace(f.name, &f);
       });
   return names;
 }

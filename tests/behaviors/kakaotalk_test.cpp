@@ -47,6 +47,16 @@ TEST_CASE("kakaotalk: a message carries its key, and the notification as the tem
     "recipientList":[{"recipientNo":"4915123456789","templateParameter":{"number":"7","status":"Made","text":"준비"}}]})"));
 }
 
+TEST_CASE("kakaotalk: a long text is cut between two characters") {
+  setup s;
+  std::string longest;
+  for (int i = 0; i < 700; ++i) longest += "차";
+  s.told.text = longest;
+  CHECK_THAT(s.request().body, Catch::Contains('"' + longest + '"'));
+  s.told.text += "차";
+  CHECK_THAT(s.request().body, Catch::Contains('"' + longest + "…\""));
+}
+
 TEST_CASE("kakaotalk: the most specific template is used") {
   const auto [templates, code] = GENERATE(std::pair("*=A, *.ko=B, Made=C, Made.ko=D", "D"), std::pair("*.ko=B,Made=C,Made.en=D", "C"),
                                           std::pair("*=A,*.ko=B", "B"), std::pair("*=A,Ordered=C", "A"));

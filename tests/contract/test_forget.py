@@ -111,7 +111,7 @@ def test_nothing_is_written_where_nobody_is_found(make_node, tmp_path):
     order(node, OTHERS)
     nothing_under_way(node)
     node.stop()
-    for whom, why in ((f"phoneNumber={HIS}", "there is nothing of"), ("qty=2", "there are phoneNumber")):
+    for whom, why in ((f"phoneNumber={HIS}", "there is nothing of"), ("qty=2", "there are email, ")):
         said = run("restore", node.data, "--data", tmp_path / "to", "--forget", whom)
         assert said.returncode == 1 and why in said.stderr, said.stderr
     planned = run("restore", node.data, "--data", tmp_path / "to", "--forget", f"phoneNumber={OTHERS}", "--dry-run")

@@ -75,7 +75,8 @@ def test_lengths_count_characters(node):
     assert node.post("/customers", json={"name": longest}).json()["name"] == longest
     refused(node.post("/customers", json={"name": longest + "x"}), 422, "name")
     schema = node.get("/profile/customers", headers={"Accept": "application/schema+json"}).json()
-    assert (schema["properties"]["name"]["minLength"], schema["properties"]["name"]["maxLength"]) == (1, 100)
+    assert schema["properties"]["name"]["maxLength"] == 100
+    assert "minLength" not in schema["properties"]["name"]  # a personal text may be empty in an answer
 
 
 @pytest.mark.parametrize("body, key", [

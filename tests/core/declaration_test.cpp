@@ -47,6 +47,13 @@ enum class heat : std::uint8_t { cold, hot };
 constexpr auto texts(heat) { return one_of("Cold", "Hot"); }
 struct kettle : state<"kettle", status<heat>> {};
 
+struct leaves {
+  std::int64_t leaves = 0;
+  static field_list fields() { return {field<&leaves::leaves>("leaves").must()}; }
+};
+struct blend : command<"blend", size, price, leaves> {};
+
+result<outcome> decide(const cup&, const blend& c, const given&) { return record_event<poured>(c); }
 result<outcome> decide(const cup&, const pour& c, const given&) { return record_event<poured>(c); }
 result<outcome> decide(const bill&, const charge&, const given&) { return nothing(); }
 result<outcome> decide(const false_bill&, const charge&, const given&) { return nothing(); }
@@ -153,6 +160,18 @@ TEST_CASE("declaration: an action needs a name that is free, and a command of it
   for (const auto* name : {"", "2go", "top/up", "top\"up"}) CHECK_THROWS_WITH(built_with({name}), Contains("letters, digits and hyphens"));
   for (const auto* name : {"events", "self", "cup", "read", "Full"}) CHECK_THROWS_WITH(built_with({name}), Contains("rename it"));
   CHECK_THROWS_WITH(built_with({"fill", "refill"}), Contains("a command of its own"));
+}
+
+TEST_CASE("declaration: each further form of a create has a required member of its own") {
+  const auto built_with = [](const char* first, const char* second) {
+    system_builder b("teahouse");
+    b.context<cup>("cup", "cup", "cups").handles<pour, blend>().records<poured>().on_create<pour>(first).on_create<blend>(second);
+    (void)std::move(b).build();
+  };
+  CHECK_NOTHROW(built_with("", "leaves"));
+  CHECK_THROWS_WITH(built_with("size", ""), Contains("declare the plain form before it"));
+  for (const auto* member : {"", "size"}) CHECK_THROWS_WITH(built_with("", member), Contains("cannot be told from 'pour'"));
+  for (const auto* member : {"price", "milk"}) CHECK_THROWS_WITH(built_with("", member), Contains("does not require"));
 }
 
 TEST_CASE("declaration: a view takes in events and its rows change") {

@@ -75,6 +75,16 @@ TEST_CASE("compose: given several that have a field, then the last of them gives
   CHECK(same(compose<page>(ann, note{"late"}), page{"late", 4, "Ann", 33, seat_status::taken}));
 }
 
+TEST_CASE("compose: given or_default, then a field that no source has keeps its default") {
+  struct card : row<"card", table, or_default<facts<guest, note>>> {};
+  CHECK(names(card::fields()) == std::vector<std::string>{"table", "name", "age", "note"});
+  CHECK(same(compose<card>(table{7}), card{7, "", {}, ""}));
+  auto c = compose<card>(ann);
+  CHECK(same(c, card{4, "Ann", 33, ""}));
+  evolve(c, swept{"late"});
+  CHECK(same(c, card{4, "Ann", 33, "late"}));
+}
+
 TEST_CASE("evolve: given an event, then each of its fields that the state has arrives, and the others stay") {
   seat s;
   evolve(s, ann);

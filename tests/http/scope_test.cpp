@@ -42,6 +42,7 @@ TEST_CASE("scope: what is somebody's own is told by the claim that is called lik
   CHECK_FALSE(reads(somebody({"customer"}, {{"phoneNumber", "010"}}), "011"));
   CHECK_FALSE(reads(somebody({"customer"}, {{"phone", "010"}}), "010"));
   CHECK_FALSE(reads(somebody({"customer"}), ""));
+  CHECK_FALSE(reads(somebody({"customer"}, {{"phoneNumber", ""}}), ""));
   CHECK_FALSE(reads(somebody({"customer"}, {{"phoneNumber", nullptr}}), ""));
   CHECK_FALSE(reads(somebody({}, {{"phoneNumber", "010"}}), "010"));
 }

@@ -207,7 +207,7 @@ export function RowPage({ collection, id }: { collection: Collection; id: string
   );
 }
 
-/** A form for each command that makes one. */
+/** The form of a command that makes one. Of several, the plain one is shown first. */
 export function NewRow({ collection }: { collection: Collection }) {
   const make = (command: Command) => async (values: Values) => {
     const made = await create(`/${collection.name}`, bodyOfNew(command, values));
@@ -215,9 +215,27 @@ export function NewRow({ collection }: { collection: Collection }) {
   };
   const creating = collection.commands.filter(({ method }) => method === "POST");
   const send = say("create", { name: collection.singular });
-  return creating.map(command => (
-    <section class="card" key={command.name}>
-      <Form fields={command.fields.map(field => inputOf(field))} send={send} onSend={make(command)} />
+  const [chosen, setChosen] = useState<string>();
+  const command = creating.find(({ name }) => name === chosen) ?? creating[0];
+  if (!command) return null;
+  return (
+    <section class="card">
+      {creating.length > 1 && (
+        <label class="row">
+          {say("command")}
+          <select value={command.name} onChange={event => setChosen(event.currentTarget.value)}>
+            {creating.map(({ name }) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      <Form
+        key={command.name}
+        fields={command.fields.map(field => inputOf(field))}
+        send={send}
+        onSend={make(command)}
+      />
     </section>
-  ));
+  );
 }

@@ -20,6 +20,7 @@ export const say = texts({
     "이 값을 가진 항목이 없습니다. 값이 정확히 일치해야 합니다.",
   ],
   find: ["Find", "찾기"],
+  command: ["Command", "명령"],
   finder: ["Finder", "검색 방법"],
   allRows: ["Show all", "전체 보기"],
   list: ["Rows of {name}", "{name} 목록"],
