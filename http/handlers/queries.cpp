@@ -6,6 +6,7 @@
 #include "core/stored.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/representation.hpp"
+#include "http/resources/csv_format.hpp"
 #include "http/resources/rows.hpp"
 
 namespace crema::http {
@@ -28,6 +29,19 @@ page_request of_available_shards(page_request wanted, const request& r) {
   return wanted;
 }
 
+// It may wait for other nodes.
+result<csv_format> csv_format_of(const site& s, shard_mask missing, time_form times) {
+  csv_format format{s.settings.currency, s.settings.time_zone, times};
+  const auto& locale = s.door.system().locale;
+  if (!locale) return format;
+  const auto found = s.door.list({false, locale->context}, {.limit = 1, .sort = {}, .without_shards = missing});
+  if (!found) return found.why();
+  for (const auto& shop : found->rows)
+    for (const auto& [at, setting] : {std::pair(locale->currency, &format.currency), {locale->time_zone, &format.time_zone}})
+      if (auto text = to_text(shop.row.type().fields[at], shop.row.data(), times); !text.empty()) *setting = std::move(text);
+  return format;
+}
+
 // As a file for a spreadsheet: the page that was asked for, or else all rows, in the order of their numbers.
 pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entry, const paging& p,
                         std::function<result<page>(const page_request&)> read) {
@@ -40,11 +54,16 @@ pieces_plan rows_as_csv(const site& s, const call& c, const resource_entry& entr
   const auto& type = *entry.declared->row;
   response head{200, content::csv};
   head.header("Content-Disposition", "attachment; filename=\"" + entry.declared->collection + ".csv\"");
-  return {std::move(head), [=, &type, times = asked_times(c.r.accept), read = std::move(read)](std::string& out) mutable -> result<bool> {
+  const auto times = asked_times(c.r.accept);
+  const auto missing = c.r.missing_shards;
+  result<csv_format> format = csv_format();
+  return {std::move(head), [=, &s, &type, read = std::move(read)](std::string& out) mutable -> result<bool> {
+            if (wanted.after == 0) format = csv_format_of(s, missing, times);
+            if (!format) return format.why();
             const auto found = read(wanted);
             if (!found) return found.why();
-            if (wanted.after == 0) append_csv_names(out, type);
-            for (const auto& row : found->rows) append_csv_row(out, type, row, times);
+            if (wanted.after == 0) csv_format::append_names(out, type);
+            for (const auto& row : found->rows) format->append_row(out, row);
             if (one_page || found->rows.size() < wanted.limit) return false;
             wanted.after = found->rows.back().id;
             return true;

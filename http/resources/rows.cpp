@@ -97,43 +97,6 @@ std::string page_body(const resource_entry& entry, std::string_view base, std::s
   return out.append("}");
 }
 
-constexpr std::string_view end_of_line = "\r\n";
-
-void append_cell(std::string& out, std::string_view text, bool is_typed) {
-  constexpr std::string_view begin_formulas = "=+-@\t\r", need_quotes = ",\"\r\n";
-  out += ',';
-  const bool quoted = text.find_first_of(need_quotes) != std::string_view::npos;
-  if (quoted) out += '"';
-  if (is_typed && !text.empty() && begin_formulas.find(text.front()) != std::string_view::npos) out += '\'';
-  for (const char c : text) out.append(c == '"' ? 2 : 1, c);
-  if (quoted) out += '"';
-}
-
-// A record has a column for each of its fields, "price.amount". A list is one cell of JSON.
-void append_names(std::string& out, const field_list& fields, const std::string& outer) {
-  for (const auto& f : fields) {
-    if (f.hidden || f.sparse) continue;
-    if (f.kind == field_kind::record)
-      append_names(out, f.parts, outer + std::string(f.name) + ".");
-    else
-      out.append(",").append(outer).append(f.name);
-  }
-}
-
-// `object`: nullptr for a record that is null.
-void append_cells(std::string& out, const field_list& fields, const void* object, time_form times) {
-  for (const auto& f : fields) {
-    if (f.hidden || f.sparse) continue;
-    if (f.kind == field_kind::record) {
-      const auto s = object == nullptr ? scalar() : f.get(object);
-      const auto* const parts = std::get_if<nested>(&s);
-      append_cells(out, f.parts, parts == nullptr ? nullptr : parts->object, times);
-    } else {
-      append_cell(out, object == nullptr ? std::string() : to_text(f, object, times), f.kind == field_kind::text);
-    }
-  }
-}
-
 }  // namespace
 
 result<paging> parse_paging(const uri& target, const record_type& row, std::uint32_t size_default, std::uint32_t size_max) {
@@ -293,18 +256,6 @@ std::string links_body(const route_table& table, std::string_view base, std::str
   }
   append_link(out, "self", path.empty() ? url + "/" : url);
   return out.append("}}");
-}
-
-void append_csv_names(std::string& out, const record_type& type) {
-  out += "id";
-  append_names(out, type.fields, {});
-  out += end_of_line;
-}
-
-void append_csv_row(std::string& out, const record_type& type, const stored_row& row, time_form times) {
-  out += std::to_string(row.id);
-  append_cells(out, type.fields, row.row.data(), times);
-  out += end_of_line;
 }
 
 }  // namespace crema::http

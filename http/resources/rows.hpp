@@ -1,4 +1,4 @@
-// Rows as clients get them: HAL, plain arrays and CSV, page by page (?page=&size=&sort=). Text is written straight into a string. Pure.
+// Rows as clients get them: HAL and plain arrays, page by page (?page=&size=&sort=). Text is written straight into a string. Pure.
 //
 // `base` is what base_url() gives: everything in it is safe inside a JSON text, and so are the declaration's names.
 #pragma once
@@ -70,10 +70,5 @@ std::string finder_url(const resource_entry& entry, std::string_view base, const
 std::string search_body(const resource_entry& entry, std::string_view base);
 /// GET / and GET /profile; `path` is "" or "/profile".
 std::string links_body(const route_table& table, std::string_view base, std::string_view path);
-
-/// The first line of CSV (RFC 4180): `id,phoneNumber,productName`
-void append_csv_names(std::string& out, const record_type& type);
-/// A text that a spreadsheet would take for a formula gets an apostrophe before it.
-void append_csv_row(std::string& out, const record_type& type, const stored_row& row, time_form times);
 
 }  // namespace crema::http

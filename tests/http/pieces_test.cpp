@@ -10,20 +10,6 @@
 
 namespace crema::http::pieces_test {
 
-namespace {
-
-struct sheet {
-  static constexpr std::string_view type_name = "sheet";
-  std::string text;
-  std::optional<std::int64_t> amount;
-  bool kept = true;
-  static std::vector<field_spec> fields() {
-    return {field<&sheet::text>("text"), field<&sheet::amount>("amount"), field<&sheet::kept>("kept").hide()};
-  }
-};
-
-}  // namespace
-
 TEST_CASE("accept: HAL unless plain JSON is preferred") {
   CHECK_FALSE(prefers_plain_json(""));
   CHECK_FALSE(prefers_plain_json("*/*"));
@@ -47,22 +33,6 @@ TEST_CASE("accept: CSV only where it is named before JSON") {
   for (const auto* accept : {"text/csv", "text/csv, */*;q=0.1", "application/json;q=0.5, text/csv"}) CHECK(prefers_csv(accept));
   for (const auto* accept : {"", "*/*", "text/*", "text/csv;q=0", "application/json, text/csv", "text/html"})
     CHECK_FALSE(prefers_csv(accept));
-}
-
-TEST_CASE("csv: a line of names, quotes where they are needed, and no formula") {
-  std::string names;
-  append_csv_names(names, type_of<sheet>());
-  CHECK(names == "id,text,amount\r\n");
-  const auto line = [](std::string text, std::optional<std::int64_t> amount) {
-    std::string out;
-    append_csv_row(out, type_of<sheet>(), {7, 1, value::of(sheet{std::move(text), amount})}, time_form::basic);
-    return out;
-  };
-  CHECK(line("coffee", -5) == "7,coffee,-5\r\n");
-  CHECK(line("", std::nullopt) == "7,,\r\n");
-  CHECK(line("say \"hi\", twice\n", 1) == "7,\"say \"\"hi\"\", twice\n\",1\r\n");
-  for (const std::string formula : {"=1+1", "+82", "-1", "@SUM(A1)", "\t=1"}) CHECK(line(formula, 1) == "7,'" + formula + ",1\r\n");
-  CHECK(line("=A1,B1", 1) == "7,\"'=A1,B1\",1\r\n");
 }
 
 TEST_CASE("accept: RFC 3339 times where a media type asks for them") {

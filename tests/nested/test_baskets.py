@@ -114,8 +114,8 @@ def test_csv_sorting_and_sums(start):
         create(node, lines=[line(currency=currency)])
     assert node.post("/baskets", json={"lines": [line(), line(currency="KRW")]}).status_code == 422
     rows = list(csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv"}).text)))
-    assert json.loads(rows[0]["lines"]) == FULL["lines"]
-    assert [(row["delivery.city"], row["total.amount"], row["total.currency"]) for row in rows[:2]] == [("Busan", "2500", "EUR"), ("", "1250", "KRW")]
+    assert json.loads(rows[0]["lines"]) == [line(amount=12.5, qty=2), line('"milk"\t\\', 0.05, qty=0)]
+    assert [(row["delivery.city"], row["total.amount"], row["total.currency"]) for row in rows[:2]] == [("Busan", "25.00", "EUR"), ("", "1250", "KRW")]
     for field in ("lines", "total"):
         answer = node.get(f"/baskets?sort={field}")
         assert answer.status_code == 400 and "has no order" in answer.json()["detail"]

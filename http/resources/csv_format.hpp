@@ -1,0 +1,21 @@
+// Rows as CSV (RFC 4180) that a spreadsheet reads correctly with its default options. docs/http.md has the rules.
+#pragma once
+
+#include <string>
+
+#include "core/json.hpp"
+#include "core/stored.hpp"
+
+namespace crema::http {
+
+struct csv_format {
+  std::string currency{};  ///< of amounts in a row that names none. Empty: they are written as they are stored
+  std::string time_zone = "UTC";
+  time_form times = time_form::basic;  ///< rfc3339: exact and in UTC, for programs
+
+  /// The first line: `id,productName,amt,currency`
+  static void append_names(std::string& out, const record_type& type);
+  void append_row(std::string& out, const stored_row& row) const;
+};
+
+}  // namespace crema::http
