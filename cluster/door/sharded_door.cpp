@@ -13,6 +13,7 @@
 #include "cluster/host/cluster_status.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/reference_part.hpp"
 
 namespace crema::cluster {
 
@@ -61,6 +62,17 @@ std::vector<stored_row> first_of_both(std::vector<stored_row> a, std::vector<sto
     both.push_back(std::move(*next++));
   }
   return both;
+}
+
+// What the finder's index would say.
+bool is_found(const value& row, const finder_declaration& finder, const std::vector<scalar>& arguments, const text_formats& formats) {
+  return std::ranges::any_of(finder.arguments_of(row), [&](const std::vector<scalar>& own) {
+    for (std::size_t i = 0; i < own.size(); ++i) {
+      if (finder.up_to && i + 1 == own.size()) return own[i] != scalar() && ordered_key(own[i]) <= ordered_key(arguments[i]);
+      if (!formats.same(finder.parameter(row.type(), i), own[i], arguments[i])) return false;
+    }
+    return true;
+  });
 }
 
 // A node that has replicas of several shards is what it is in the one where it does most.
@@ -204,13 +216,33 @@ std::int64_t sharded_door::lag_ms() const noexcept {
   return most;
 }
 
+// The newest copy that an available shard has of a missing shard's rows (ADR 105). Only reference data have copies.
+std::vector<stored_row> sharded_door::copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const {
+  if (from.view || !system().contexts[from.index].is_reference_data) return {};
+  std::optional<storage::reference_part> newest;
+  for (shard_id shard = 0; shard < count(); ++shard) {
+    if (missing[shard]) continue;
+    auto copy = storage::reference_part::read(*parts_.homes->state_of(shard).read(), static_cast<shard_id>(owner));
+    if (!newest || copy.version > newest->version) newest = std::move(copy);
+  }
+  if (!newest) throw query_refused(naming(missing, has_no_leader()));
+  return storage::reference_rows_of(system().contexts[from.index], newest->rows);
+}
+
 // Each shard gives all rows up to the end of the page: which of them are on it, only all together can tell.
-template <class Ask>
-result<page> sharded_door::merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const {
+template <class Ask, class Matches>
+result<page> sharded_door::merged(collection_ref from, const page_request& request, const std::vector<sort_key>& order, Ask ask,
+                                  Matches matches) const {
   auto wanted = request;
   wanted.offset = 0;
   const auto part_of = [&](std::size_t shard) -> result<page> {
-    if (request.without_shards[shard]) return page();
+    if (request.without_shards[shard]) {
+      page copy{copied_rows(from, shard, request.without_shards)};
+      std::erase_if(copy.rows, [&](const stored_row& r) { return !matches(r.row); });
+      copy.total = copy.rows.size();
+      cut_page(copy.rows, {.limit = wanted.limit, .sort = order, .after = wanted.after});
+      return copy;
+    }
     const auto& door = *shards_[shard];
     if (!door.queries_wait({})) return ask(door, wanted);
     auto part = is_unavailable(door) ? result<page>(has_no_leader()) : ask(door, wanted);
@@ -245,14 +277,16 @@ result<page> sharded_door::merged(const page_request& request, const std::vector
 }
 
 result<page> sharded_door::list(collection_ref from, const page_request& request) const {
-  return merged(request, request.sort, [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); });
+  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); };
+  return merged(from, request, request.sort, ask, [](const value&) { return true; });
 }
 
 result<page> sharded_door::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {
   auto order = request.sort;
   if (order.empty() && finder.up_to) order = {{finder.fields.back(), false}};
-  return merged(request, order, [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); });
+  const auto ask = [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); };
+  return merged(from, request, order, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
 }
 
 // As the shard has them, with offsets of the whole.

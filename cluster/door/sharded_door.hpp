@@ -57,6 +57,7 @@ class sharded_door final : public front_door {
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                     const page_request& request) const override;
   event_page events(const event_query& query) const override;
+  /// Empty on a node that has no replica of shard 0, and has not heard its leader since the start.
   std::string_view history() const noexcept override { return shards_.front()->history(); }
   /// The first offset that may still get an event.
   std::uint64_t next_offset() const override;
@@ -80,8 +81,9 @@ class sharded_door final : public front_door {
   bool is_starting() const noexcept;
   void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
-  template <class Ask>
-  result<page> merged(const page_request& request, const std::vector<sort_key>& order, Ask ask) const;
+  std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
+  template <class Ask, class Matches>
+  result<page> merged(collection_ref from, const page_request& request, const std::vector<sort_key>& order, Ask ask, Matches matches) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const parts parts_;

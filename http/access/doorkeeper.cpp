@@ -44,7 +44,7 @@ constexpr std::string_view cors_request_headers =
 constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
     "RateLimit-Limit, "
-    "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards";
+    "RateLimit-Remaining, RateLimit-Reset, Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
 
 // Takes the same time for every wrong token of one length.
 bool same_secret(std::string_view a, std::string_view b) noexcept {

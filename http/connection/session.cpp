@@ -275,7 +275,7 @@ void session::handle() {
   if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->door.lag_ms();
-  if (at_->allows_partial_list(request_)) {
+  if (at_->fallback_for(request_) != site::fallback::refusal) {
     const auto shards = at_->door.shards();
     for (std::size_t s = 0; s < shards.size(); ++s)
       request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
@@ -302,6 +302,12 @@ bool session::reads_rows() const {
 void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
+  if (at_->fallback_for(request_) != site::fallback::refusal)
+    return at_->door.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
+      if (!missing) return answer_waiting(render(missing.why(), request_));
+      request_.missing_shards = *missing;
+      route_reader();
+    }));
   const auto named = at_->item_in(request_);
   if (named && named->is_all && is_reading(request_.verb) && at_->door.queries_wait(named->id)) {
     auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
@@ -311,12 +317,6 @@ void session::await_linearizable() {
     });
     return at_->door.fetch(named->of, named->id, std::move(take_row));
   }
-  if (at_->allows_partial_list(request_))
-    return at_->door.await_available_shards(back_on_loop([this](const result<shard_mask>& missing) {
-      if (!missing) return answer_waiting(render(missing.why(), request_));
-      request_.missing_shards = *missing;
-      route_reader();
-    }));
   auto go = back_on_loop([this](const std::optional<rejection>& why) {
     if (why) return answer_waiting(render(*why, request_));
     route_reader();
@@ -328,7 +328,7 @@ void session::await_linearizable() {
 // Of a request whose handler may read rows.
 void session::route_reader() {
   if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
-  const auto named = at_->item_in(request_);
+  const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);  // a copy may be in any shard
   if (!at_->door.queries_wait(named ? std::optional(named->id) : std::nullopt)) return carry_out(find_route());
   begin_waiting();
   no_deadline();  // the request stays as it is meanwhile
@@ -448,8 +448,7 @@ void session::write(response r, framing f) {
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
-    const auto history = r.version && at_ != nullptr ? at_->door.history() : std::string_view();
-    validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, history);
+    validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.history);
     if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
   }
   send(std::move(r), f);
@@ -500,8 +499,11 @@ void session::append_head(const response& r, framing f) {
   if (!r.encoding.empty()) lines.append("Content-Encoding: ").append(r.encoding).append("\r\n");
   lines.append("traceparent: ").append(traceparent_text(request_.trace).whole()).append("\r\n");
   if (local_read_lag_ms_) lines.append("Crema-Read: local; lagMs=").append_number(*local_read_lag_ms_).append("\r\n");
-  const bool is_partial = r.status == 200 && request_.missing_shards.any();
-  if (is_partial) lines.append("Crema-Missing-Shards: ").append(list_shards(request_.missing_shards)).append("\r\n");
+  const bool is_partial = (r.status == 200 || r.status == 404) && request_.missing_shards.any();
+  if (is_partial) {
+    lines.append(std::string_view(at_->fallback_for(request_) == site::fallback::copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
+    lines.append(list_shards(request_.missing_shards)).append("\r\n");
+  }
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);

@@ -168,29 +168,29 @@ std::optional<problem> take_idempotency_key(const request& r, const json& body, 
 }
 
 // If-Match → the one version that the command may meet. A resource that is not there is 404 without this condition as well.
-std::optional<problem> take_if_match(const query_port& door, const resource_entry& entry, const request& r, command_request& command) {
+std::optional<problem> take_if_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_match);
   if (!tags) return unreadable_tags("If-Match");
   if (tags->any) return std::nullopt;
-  const auto versions = versions_in(*tags, false, door.history());
+  const auto versions = versions_in(*tags, false, s.history_for(*command.id));
   if (versions.size() == 1) {
     command.expected_version = versions.front();
     return std::nullopt;
   }
-  const auto present = door.get(entry.ref, *command.id);
+  const auto present = s.door.get(entry.ref, *command.id);
   const bool is_one = present && std::ranges::count(versions, present->version) > 0;
   command.expected_version = is_one ? present->version : nobodys_version;
   return std::nullopt;
 }
 
 // If-None-Match → the command may meet no version at all (*), or none of these.
-std::optional<problem> take_if_none_match(const query_port& door, const resource_entry& entry, const request& r, command_request& command) {
+std::optional<problem> take_if_none_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_none_match);
   if (!tags) return unreadable_tags("If-None-Match");
-  const auto present = door.get(entry.ref, *command.id);
+  const auto present = s.door.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
   if (tags->any) return problem{problem_code::stale, "The resource is there, and If-None-Match says that it must not be."};
-  const auto versions = versions_in(*tags, true, door.history());
+  const auto versions = versions_in(*tags, true, s.history_for(*command.id));
   if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
   if (!command.expected_version) command.expected_version = present->version;
   return std::nullopt;
@@ -263,8 +263,8 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   }
   if (!command.id) return std::nullopt;
   if (!r.if_match.empty())
-    if (auto p = take_if_match(s.door, entry, r, command)) return p;
-  return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s.door, entry, r, command);
+    if (auto p = take_if_match(s, entry, r, command)) return p;
+  return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s, entry, r, command);
 }
 
 // Makes the key this person's own: another one may use the same key for another request.
@@ -297,7 +297,7 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   auto p = to_problem(why);
   if (why.kind != rejection_kind::stale || !plan.command.id) return p;
   const auto present = s.door.get(plan.entry->ref, *plan.command.id);
-  if (auto detail = present ? why_unmet(r, present->version, s.door.history()) : std::string(); !detail.empty())
+  if (auto detail = present ? why_unmet(r, present->version, s.history_for(present->id)) : std::string(); !detail.empty())
     p.detail = std::move(detail);
   return p;
 }
@@ -343,6 +343,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   } else {
     const auto url_base = s.base(r);
     result.version = answer.resource.version;
+    result.history = s.history_for(answer.resource.id);
     if (!plan.command.id) {
       result.status = 201;
       text_appender line(result.headers);

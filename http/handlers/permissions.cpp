@@ -16,6 +16,15 @@ namespace {
 
 problem roles_do_not_allow() { return not_allowed("Your roles do not allow this."); }
 
+std::optional<stored_row> row_for(const site& s, const request& r, const resource_entry& entry, std::uint64_t id) {
+  if (r.fetched) return *r.fetched;
+  if (r.missing_shards.none()) return s.door.get(entry.ref, id);
+  // Only a list can be told which shards to read from a copy.
+  const auto found = s.door.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = id - 1, .without_shards = r.missing_shards});
+  if (!found) throw query_refused(found.why());
+  return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
+}
+
 scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
 
 // Finds out who sends the request, and counts it against the rate limit of that person's roles.
@@ -47,7 +56,7 @@ std::optional<problem> refuse_operator(const site& s, const request& r) {
 
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
   if (read_scope(c, entry).nothing()) return std::nullopt;
-  auto row = c.r.fetched ? *c.r.fetched : s.door.get(entry.ref, id);
+  auto row = row_for(s, c.r, entry, id);
   if (row && !is_visible_to(s, c, entry, *row)) return std::nullopt;
   return row;
 }

@@ -79,6 +79,7 @@ response run_list(const site& s, const call& c, const resource_entry& entry, con
 response show_item(const site& s, const request& r, const resource_entry& entry, const stored_row& row) {
   response answer{200, rows_media(r.accept)};
   if (entry.context != nullptr) answer.version = row.version;  // a view's row versions do not outlive a rebuild
+  if (answer.version) answer.history = s.history_for(row.id);
   append_resource(answer.body, entry, s.base(r), row, asked_times(r.accept));
   note_applied_wait(answer, wait_s_of(s, r, entry));
   return answer;

@@ -103,12 +103,20 @@ bool site::reads_data(const request& r) const {
   return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
 }
 
-bool site::allows_partial_list(const request& r) const {
-  if (shards.empty() || !is_reading(r.verb) || !prefers_partial(r.prefer)) return false;
-  const auto target = parse_target(r.target);
-  if (!target || target->segments.size() <= depth) return false;
-  const auto path = std::span(target->segments).subspan(depth);
-  return table.find(path[0]) != nullptr && (path.size() == 1 || path[1] == "search");
+site::fallback site::fallback_for(const request& r) const {
+  if (shards.empty() || !is_reading(r.verb)) return fallback::refusal;
+  const auto path = r.path().substr(std::min(prefix.size() + 1, r.path().size()));
+  const auto collection = path.substr(0, path.find('/')), rest = path.substr(collection.size());
+  const auto* const entry = table.find(collection);
+  if (entry == nullptr) return fallback::refusal;
+  const bool is_list = rest.size() <= 1 || rest.starts_with("/search");
+  if (entry->context != nullptr && entry->context->is_reference_data && (is_list || parse_number(rest.substr(1)))) return fallback::copy;
+  return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::refusal;
+}
+
+std::string_view site::history_for(std::uint64_t id) const noexcept {
+  const auto all = door.shards();
+  return all.empty() ? door.history() : all[id % all.size()]->history();
 }
 
 std::optional<site::item> site::item_in(const request& r) const {

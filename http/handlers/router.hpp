@@ -143,8 +143,11 @@ struct site {
   std::optional<response> lead_to_pages(const request& r) const { return files.lead_to(r, path_ahead(r)); }
   /// As route_table has it, however the path is written.
   bool reads_data(const request& r) const;
-  /// Whether it reads a collection or a finder, and can do without the rows of unavailable shards.
-  bool allows_partial_list(const request& r) const;
+  /// What a request gets of the rows of an unavailable shard.
+  enum class fallback : std::uint8_t { refusal, omission, copy };
+  fallback fallback_for(const request& r) const;
+  /// The history in the ETag of this aggregate: that of the shard which its number names, so no other shard is needed.
+  std::string_view history_for(std::uint64_t id) const noexcept;
   struct item {
     collection_ref of;
     std::uint64_t id = 0;

@@ -54,7 +54,7 @@ struct request {
   std::int64_t ticks_ms = 0;  ///< of a clock that is never set, for what is counted by time
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
-  shard_mask missing_shards;  ///< which a list leaves out, as they are unavailable and the client prefers a partial one
+  shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
 
   // Of one that another node of the cluster passed on; a session leaves both as they are.
   bool from_node = false;  ///< its sender was let in there
@@ -81,6 +81,7 @@ struct response {
   std::string_view constant = {};                    ///< in place of `body`: bytes that are there as long as the program runs
   std::string_view encoding = {};                    ///< what the body is encoded in, as Content-Encoding names it; empty: nothing
   std::optional<std::string> signed_in_or_out = {};  ///< who has, for the audit log
+  std::string_view history = {};                     ///< in which `version` counts
 
   std::string_view content() const noexcept { return constant.empty() ? std::string_view(body) : constant; }
   void drop_content() noexcept {

@@ -45,6 +45,7 @@ json shared_headers() {
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their copy of this change yet.");
   add("Preference-Applied", text, "`wait=` and the seconds for which the answer would have waited at most.");
   add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
+  add("Crema-Stale-Shards", text, "These shards are unavailable: `0, 3`. Their rows are from a copy, which may lack their last changes.");
   add("Crema-Missing-Shards", text, "The answer lacks the part of these shards, which are unavailable: `0, 3`.");
   add("Crema-History", text, "Which history the offsets are of; every restore or recovery begins another.");
   add("Crema-From", text, "Where a stream begins that was asked for `from=end`: the `from` to come back with before any event came.");

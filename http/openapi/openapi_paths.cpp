@@ -247,6 +247,17 @@ void add_pending_shards(json& paths, const resource_declaration& r) {
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
 }
 
+// To each operation that reads rows of the collection.
+void add_stale_shards(json& paths, const resource_declaration& r) {
+  std::vector<std::string> below{"", "/{id}"};
+  for (const auto& f : r.finders) below.push_back("/search/" + f.name);
+  for (const auto& path : below) {
+    auto& headers = paths["/" + r.collection + path]["get"]["responses"]["200"]["headers"];
+    headers["Crema-Stale-Shards"] = header_ref("Crema-Stale-Shards");
+    headers.erase("Crema-Missing-Shards");
+  }
+}
+
 // To each operation that answers with one resource of the collection.
 void add_waiting(json& paths, const resource_declaration& r) {
   const auto add = [](json& o, const char* status) {
@@ -540,7 +551,10 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)
-    if (c.is_reference_data) add_pending_shards(document["paths"], *c.resource);
+    if (c.is_reference_data) {
+      add_pending_shards(document["paths"], *c.resource);
+      add_stale_shards(document["paths"], *c.resource);
+    }
   for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
   add_events(document, system, settings);
   add_documents(document, system);

@@ -58,12 +58,15 @@ struct added_members {
 }
 
 void append_feed_entry(std::string& out, const query_port& door, const stored_event& e, bool sse, time_form times) {
-  if (sse) out.append("id: ").append(door.history()).append("-").append(std::to_string(e.offset)).append("\ndata: ");
+  if (sse) out.append("id: ").append(place_of(door, e.offset)).append("\ndata: ");
   append_event(out, door.system(), e, times);
   out.append(sse ? "\n\n" : "\n");
 }
 
-std::string place_of(const query_port& door, std::uint64_t offset) { return std::string(door.history()) + "-" + std::to_string(offset); }
+std::string place_of(const query_port& door, std::uint64_t offset) {
+  const std::string history(door.history());
+  return (history.empty() ? "" : history + "-") + std::to_string(offset);
+}
 
 void append_feed_reset(std::string& out, const query_port& door, const std::string& why) {
   out.append("event: reset\ndata: {\"reason\":");

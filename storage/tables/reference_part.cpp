@@ -45,13 +45,21 @@ std::string read_reference_rows(const snapshot& now, const system_declaration& s
   return out;
 }
 
-void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system) {
+std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows) {
+  std::vector<stored_row> all;
   for (wire::reader in(rows); !in.done();) {
-    const auto c = std::ranges::find(system.contexts, static_cast<stored_id>(in.varint()), &context_declaration::id);
+    const auto of = static_cast<stored_id>(in.varint());
     const auto id = in.varint();
     const auto row = in.bytes();
-    if (c != system.contexts.end() && c->is_reference_data) to[c->state].push_back({id, decode_row(*c->state, id, row).row});
+    if (of == context.id) all.push_back(decode_row(*context.state, id, row));
   }
+  return all;
+}
+
+void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system) {
+  for (const auto& c : system.contexts)
+    if (c.is_reference_data)
+      for (auto& stored : reference_rows_of(c, rows)) to[c.state].push_back({stored.id, std::move(stored.row)});
 }
 
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "core/stored.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -38,6 +39,8 @@ struct reference_part {
 std::string read_reference_rows(const snapshot& now, const system_declaration& system);
 /// Skips contexts that `system` does not declare as reference data. Throws decode_error.
 void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system);
+/// Those of one context. Throws decode_error.
+std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows);
 /// For a restore: gives each shard the parts of all.
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system);
 

@@ -5,6 +5,9 @@
 #include <vector>
 
 #include "cluster/door/node_requests.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/reference_part.hpp"
 #include "tests/http/fake_front_door.hpp"
 #include "tests/support/hand_clock.hpp"
 
@@ -116,6 +119,36 @@ TEST_CASE("sharded door: a shard without a majority is named or left out, and is
   whole.await_available_shards([&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
   CHECK(ids(*whole.list({}, wanted)) == (shard == 0 ? numbers{1, 2, 4, 5, 7, 8} : numbers{1, 3, 4, 6, 7, 9}));
   CHECK(down.awaited == 1);
+}
+
+TEST_CASE("sharded door: the reference data of a missing shard are read from the newest copy") {
+  three t;
+  auto& system = t.shards[0].declared;
+  system.contexts[0].is_reference_data = true;
+  const auto& cups = *system.contexts[0].resource;
+  const std::unique_ptr<storage::store> states[]{storage::make_memory_store(), storage::make_memory_store(), storage::make_memory_store()};
+  const auto put = [&](shard_id shard, storage::table table, const std::string& key, const std::string& bytes) {
+    const auto tx = states[shard]->write();
+    tx->put(table, key, bytes);
+    tx->commit();
+  };
+  const auto add_and_copy = [&](std::uint64_t id, shard_id to) {
+    put(0, storage::table::state, storage::row_key(cups.id, id), storage::encode_row({}, t.shards[0].rows[id].row));
+    const auto part = storage::reference_part::of(id, storage::read_reference_rows(*states[0]->read(), system));
+    put(to, storage::table::meta, storage::reference_part::key(0), part.encode());
+  };
+  const shard_id behind = GENERATE(1U, 2U);
+  add_and_copy(3, behind);
+  add_and_copy(6, 3 - behind);  // and no copy has 9
+  const storage::homes homes([&](shard_id s) -> const storage::store& { return *states[s]; }, 3, system);
+  const sharded_door whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &homes}};
+
+  page_request wanted{.offset = 2, .limit = 6, .sort = {}, .without_shards = 1};
+  CHECK(ids(*whole.list({}, wanted)) == numbers{3, 4, 5, 6, 7, 8});
+  CHECK(whole.list({}, wanted)->total == 8);
+  CHECK(ids(*whole.find({}, cups.finders[0], {scalar(std::string_view("ann"))}, wanted)) == numbers{3, 4});
+  wanted.without_shards = 7;
+  CHECK_THROWS_AS(whole.list({}, wanted), query_refused);
 }
 
 TEST_CASE("sharded door: a finder finds in all shards") {

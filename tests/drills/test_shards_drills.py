@@ -155,6 +155,8 @@ def test_the_menu_needs_no_shard_that_is_down(make_node, cluster_with, tmp_path)
     n1, n2, n3 = cluster_with(tmp_path / "three", 1).nodes.values()
     changed = n3.patch("/products/1", json={"price": 200})
     assert changed.status_code == 200 and "Crema-Pending-Shards" not in changed.headers
+    assert "Crema-Stale-Shards" not in n3.get("/products").headers
+    order = n3.post("/orders", json={"phoneNumber": phones[2], "productName": "latte", "qty": 1, "amt": 200})
 
     n1.kill9()
     assert sells_at(n2, 2, 200)
@@ -167,6 +169,11 @@ def test_the_menu_needs_no_shard_that_is_down(make_node, cluster_with, tmp_path)
         node.launch()
         wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, 30, "its shard answers")
         assert sells_at(node, shard, 300)
+        for path in ("/products", "/products/1"):
+            found = answered(lambda: node.get(path))
+            assert '"price":300' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"
+        assert node.get("/products/4").status_code == 404
+        assert n3.get(order.headers["Location"].removeprefix(n3.base)).headers["ETag"] == order.headers["ETag"]  # also without shard 0
 
 
 def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):

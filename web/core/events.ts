@@ -202,7 +202,8 @@ class Stream implements Source {
       turn = undefined;
       const batch = readLines(waiting.splice(0));
       const last = batch.events.at(-1);
-      this.tell(last ? { batch, place: `${history}-${last.offset + 1}` } : { heartbeat: true });
+      const before = history ? `${history}-` : ""; // a node may not know it while shard 0 is down
+      this.tell(last ? { batch, place: `${before}${last.offset + 1}` } : { heartbeat: true });
     };
     try {
       for await (const lines of linesOf(answer)) {
