@@ -1,5 +1,7 @@
 """For all Python suites."""
 
+import os
+import re
 import shutil
 
 import _pytest.runner
@@ -8,6 +10,16 @@ import pytest
 # pytest sets and removes PYTEST_CURRENT_TEST around each test, and has no option against that. A fixture's thread that copies the
 # environment at that moment, as starting a process or sending a request does, ends with a KeyError.
 _pytest.runner._update_current_test_var = lambda item, when: None
+
+
+def pytest_collection_modifyitems(config, items):
+    """test.sh leaves out the nightly tests. A run by hand has them all."""
+    if not os.environ.get("CREMA_SKIP_NIGHTLY"):
+        return
+    patterns = [line for line in (config.rootpath / "tests" / "nightly.txt").read_text().splitlines() if line and not line.startswith("#")]
+    nightly = [item for item in items if any(re.search(p, f"{os.environ['CREMA_SUITE']} {item.nodeid}") for p in patterns)]
+    config.hook.pytest_deselected(items=nightly)
+    items[:] = [item for item in items if item not in nightly]
 
 
 @pytest.fixture

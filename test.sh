@@ -2,10 +2,9 @@
 # Installs what is missing, builds, and runs the tests that protect a change: rules, storage, actors, cluster, contracts of all systems, crashes,
 # drills, the simulation, and the pages' main flows. Ends with ctest's summary; exit code 0 only if every test passed.
 #   ./test.sh [ctest arguments]           ./test.sh -R storage
-#   ./test.sh --all                       then also the rest: sanitizers, every page, foreign tools, containers, packages, Kubernetes, PostgreSQL,
-#                                         and the tutorial against the installed library
-#   ./test.sh --soak                      only the long runs: thousands of seeds, many crashes, a million events for each of Kafka's clients,
-#                                         10,000 paid orders, fuzzers, the storage under the address sanitizer, and Crema built as a subproject
+#   ./test.sh --all                       also the console, sanitizers, foreign tools, PostgreSQL, and the tutorial against the installed library
+#   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
+#                                         clients, 10,000 paid orders, fuzzers, every page, containers, the installed package and Kubernetes
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -26,17 +25,24 @@ run_tests() {
   grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
 }
 
-# What only --all runs, and what only --soak runs, by the names of the tests.
+# What only --all runs, and what only --soak runs, by the names of the tests. tests/nightly.txt does the same within the Python suites.
 rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|builds$|nested$|schema$|bench$|readme$|library$)'
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|payments:proof$|tools:schemathesis$)'
+soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^actors:(kill|stopped context|failing disk): given orders being canceled'
+soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
+if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi
 
-[[ -n $soak ]] || say "Everyday tests: some 40 minutes on two processors, half of them for installing and building.${all:+ Then the rest: some 25 minutes more.}"
+say "The first run takes some 35 minutes on two processors, half of them for building. With --all some 50, and with --soak hours."
 "$source_dir/tools/install-deps.sh" test
-"$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh"
-"$source_dir/tools/build.sh" release everyday_tests
-# With --all, what is asked for by name may be among the rest.
-[[ -n $soak ]] || run_tests "$build/release" "--no-tests=$([[ -n $all ]] && echo ignore || echo error)" -E "$rest|$soaks" "$@"
+"$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
+installing=$!
+targets=(everyday_tests)
+[[ -z $all$soak ]] || targets+=(all bench)  # the benchmarks only have to compile
+"$source_dir/tools/build.sh" release "${targets[@]}" || failed=yes
+wait "$installing"
+[[ -z $failed ]] || exit 1
 if [[ -z $all$soak ]]; then
+  run_tests "$build/release" --no-tests=error -E "$rest|$soaks" "$@"
   [[ -z $failed ]]
   exit
 fi
@@ -44,21 +50,17 @@ fi
 # What runs under each: the tests of a folder, or of one file or room of it that has a binary of its own (tests/CMakeLists.txt). Of the
 # actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
 # what C libraries allocate.
+sanitizers=(asan tsan)
+asan_tests=(http:server outbound cluster:links)
+tsan_tests=(cluster:links)
+chosen=(-E "$soaks")
 if [[ -n $soak ]]; then
-  sanitizers=(asan tsan)
-  asan_tests=(storage cluster:threads)
-  tsan_tests=(cluster:threads)
-  chosen=(-R "$soaks|^(asan|tsan|fuzz)$")
-else
-  sanitizers=(asan tsan)
-  asan_tests=(http:server outbound cluster:links)
-  tsan_tests=(actors:threads http:server cluster:links)
-  chosen=(-R "$rest|^(asan|tsan)$" -E "$soaks")
-  say "The rest: some 25 minutes on two processors"
-  "$source_dir/tools/build.sh" release all bench  # the benchmarks only have to compile
+  asan_tests+=(storage cluster:threads)
+  tsan_tests+=(actors:threads http:server cluster:threads)
+  chosen=()
 fi
 
-# One ctest run over everything, so that one summary tells all: the release tests one by one, and each sanitizer as one test.
+# One ctest run over everything, so that no processor waits for the last long suite: the release tests one by one, and each sanitizer as one test.
 mkdir -p "$build/test"
 tests="$build/test/CTestTestfile.cmake"
 echo "subdirs(\"$build/release\")" >"$tests"
@@ -73,7 +75,7 @@ add_run() {
   shift
   printf 'add_test("%s"' "$name" >>"$tests"
   printf ' [==[%s]==]' "$@" >>"$tests"
-  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)\n' "$name" >>"$tests"
+  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT 2700 RUN_SERIAL TRUE)\n' "$name" >>"$tests"
 }
 
 for sanitizer in "${sanitizers[@]}"; do

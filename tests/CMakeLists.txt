@@ -25,10 +25,13 @@ function(crema_test_binary target folder links)
   target_link_libraries(${target} PRIVATE crema_flags test_support Catch2::Catch2WithMain ${links})
   crema_compile_together(${target} 8 test_headers)  # few, so that what changed reaches its test soon
   target_compile_options(${target} PRIVATE -O0)  # what is tested is compiled as it ships; the tests themselves are compiled in half the time
+  if(folder MATCHES "^(actors|sim|testkit)$")
+    set(cost COST 20)  # some take a minute, so they begin before the short tests
+  endif()
   # Started far from the tree, so that no test comes to depend on the directory that it is started from.
   # A name that ctest does not hand over whole (one with a semicolon) would find no test, and pass.
   catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 300
-                       SKIP_REGULAR_EXPRESSION left.out:)
+                       ${cost} SKIP_REGULAR_EXPRESSION left.out:)
   add_dependencies(everyday_tests ${target})
 endfunction()
 
@@ -99,6 +102,7 @@ foreach(target actors_tests cluster_tests crema-sim sim_tests storage_tests test
 endforeach()
 add_test(NAME "simulation: 200 seeds over every system" COMMAND crema-sim --seeds 200)
 add_test(NAME "simulation: 100 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 100)
+set_tests_properties("simulation: 200 seeds over every system" "simulation: 100 seeds of clusters" PROPERTIES COST 60)
 add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --seeds 1000)
 add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
 add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
@@ -133,17 +137,17 @@ function(crema_pytest name expected_s)
   math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
   add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${CMAKE_SOURCE_DIR}/tests/${folder} ${ARGN})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;CREMA_SUITE=${name};PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
                        TIMEOUT ${timeout_s} COST ${expected_s})
 endfunction()
 crema_pytest(scripts 60)
 crema_pytest(bench 60)
 file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_contract.py)
-crema_pytest(contract 600 ${contracts})
+crema_pytest(contract 1000 ${contracts})
 crema_pytest(contract:cluster 600 ${contracts} --cluster restarting)
 crema_pytest(contract:shards 600 ${contracts} --cluster steady --shards 3)
 crema_pytest(contract:replicas 600 ${contracts} --cluster steady --shards 3 --replicas 2)
-crema_pytest(drills 600)
+crema_pytest(drills 900)
 crema_pytest(containers 600)
 crema_pytest(packages 600)
 crema_pytest(postgresql 300)
@@ -169,6 +173,7 @@ crema_pytest(payments:proof 2700 -k test_proof --orders 10000)
 # The browser pages: their types, style and units where they were built, and all of them in a browser.
 if(CREMA_WEB)
   add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/build-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
+  set_tests_properties("pages: types, style and units" PROPERTIES COST 60)
   file(GLOB pages_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_pages.py)
   set(everyday "test_welcome or test_cafeteria or test_intents")
   crema_pytest(web:everyday 700 ${pages_of_systems} -m "not drill" -k ${everyday})

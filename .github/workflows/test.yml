@@ -1,4 +1,4 @@
-# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers. Each night also the soak tests and the fuzzers.
+# What .ci/run does, on a Debian 12 as a user has it: build, tests, sanitizers. Each night every test, and the fuzzers.
 name: test
 on:
   push: { branches: [main] }
@@ -10,7 +10,7 @@ permissions: { contents: read }
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     container:
       image: debian:12
       options: --privileged # containers, network namespaces and a machine that systemd boots are part of the tests
@@ -25,7 +25,8 @@ jobs:
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run
+      - if: github.event_name != 'schedule'
+        run: .ci/run
       - if: github.event_name == 'schedule'
         run: |
           ./test.sh --soak

@@ -17,6 +17,13 @@ shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
   return all;
 }
 
+void check_moving_replicas(std::size_t nodes) {
+  constexpr std::uint64_t seeds = 6;
+  const auto all = run_seeds(seeds, nodes);
+  CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
+  CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
+}
+
 bool is_found(shards_canary broken, std::size_t nodes, std::string_view finding) {
   for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 20); ++seed) {
     shards_run run;
@@ -35,11 +42,12 @@ TEST_CASE("shards: given nodes that are killed and links that lose, double and d
   CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, 4 * all.restored}) > seeds);
 }
 
-TEST_CASE("shards: given replicas that move among nodes whose disks, clocks and links fail, then nothing is lost and no read is stale") {
-  constexpr std::uint64_t seeds = 6;
-  const auto all = run_seeds(seeds, GENERATE(3U, 5U));
-  CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
-  CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
+TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
+  check_moving_replicas(3);
+}
+
+TEST_CASE("shards: given replicas that move among five nodes that fail in every way, then nothing is lost and no read is stale") {
+  check_moving_replicas(5);
 }
 
 TEST_CASE("shards: given a seed of several nodes, when it runs again, then the same happens") {
