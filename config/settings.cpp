@@ -301,6 +301,15 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.role_limits, "security.rateLimits", list("roles with a number above 0 (customer=5)", is_rate_of_role),
        "Requests a second that each person of a role may send: customer=5, barista=100. Of several roles, the highest counts. Who has none "
        "of them has no limit. http.rateLimitBurst holds here, too.");
+  bind(s.guest_requests_per_s, "security.guestRatePerSecond", integer(0, 1000000),
+       "Requests a second from all guests at one address. Ten times as many may come at once. Above it: 429. 0: no limit.");
+  bind(s.guest_open_max, "security.guestOpenMax", integer(0, 1000000),
+       "Requests under way and event streams of all guests at one address. Above it: 429. 0: no limit.");
+  bind(s.devices, "security.devices", boolean(),
+       "Whether browsers sign in by one-time links. Then only guests get in without signing in. While no manager has a device, each start "
+       "prints a link for one.");
+  bind(s.owner_link, "security.ownerLink", boolean(),
+       "Whether the start prints a link for a manager in any case. For an owner who has lost every device; remove it afterwards.");
   bind(s.insecure, "security.insecure", boolean(),
        "Whether a node may listen on a public address without tokens or TLS. Only where something in front of it takes care of both.");
   bind(s.management_token, "http.managementToken", secret(),
@@ -532,7 +541,9 @@ std::optional<std::string> contradiction_in(const values& v) {
     return "security.clientId is set, but security.issuer is no URL: people sign in there, so give the issuer's https:// URL";
   if (has("security.clientId") && !has_keys)
     return "security.clientId is set, but neither security.keysUrl nor security.keysFile: the issuer's tokens cannot be checked";
-  const bool authenticates = has_keys || has("security.machinesFile");
+  if (v.get_bool("security.ownerLink") && !v.get_bool("security.devices"))
+    return "security.ownerLink is true, but security.devices is not: set both";
+  const bool authenticates = has_keys || has("security.machinesFile") || v.get_bool("security.devices");
   for (const std::string setting : {"http.listen", "kafka.listen"}) {
     const auto& listen = v.get_text(setting);
     if (listen.empty() || is_loopback(listen) || v.get_bool("security.insecure")) continue;
@@ -601,6 +612,7 @@ void bind_system(const binder& bind, const system_declaration& system, const std
     }
     bind_slowness(bind, scope + c.name, own);
   }
+  if (n.http.devices) s.system.emplace("security.devices", true);  // for used_when of their context
   for (const auto& declared : system.settings) {
     auto& value = s.system.emplace(declared.name, declared.default_value).first->second;
     if (auto form = schedule_form(system, declared.name))

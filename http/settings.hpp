@@ -30,6 +30,8 @@ struct server_settings {
   std::filesystem::path machines_file;  ///< who comes with an API key or a certificate instead; empty: nobody
   std::string permissions_file;         ///< what roles may do, in place of what the system declares; empty: that holds
   std::filesystem::path audit_file;     ///< who managed, and who was refused; empty: nowhere
+  bool devices = false;                 ///< browsers sign in by one-time links
+  bool owner_link = false;              ///< the start prints such a link, though a manager has a device
   bool insecure = false;                ///< everybody who reaches the port may do everything, and that is meant
 
   std::size_t connections_max = 10000;    ///< beyond: 503 and closed
@@ -76,7 +78,9 @@ struct server_settings {
 
   double rate_requests_per_s = 0;  ///< 0: off
   std::uint32_t rate_burst = 100;
-  std::vector<std::string> role_limits;  ///< "customer=5": requests a second of each who has this role; of several, the highest counts
+  std::vector<std::string> role_limits;      ///< "customer=5": requests a second of each who has this role; of several, the highest counts
+  std::uint32_t guest_requests_per_s = 200;  ///< of all guests at one address; 0: no limit
+  std::size_t guest_open_max = 300;          ///< in place of open_per_client_max, for all guests at one address
 
   std::string management_token;  ///< empty: management endpoints are for clients of this machine only
   bool faults_enabled = false;   ///< whether /isHealthy and /makeZombie exist

@@ -55,6 +55,7 @@ file(GLOB system_tests CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*
 crema_test_binary(behaviors_tests behaviors "behaviors;testkit_rules" ${sources} ${system_tests})
 crema_tests(core LINKS behaviors testkit_rules)
 crema_tests(payments LINKS payments testkit_rules)
+crema_tests(devices LINKS devices testkit_rules)
 crema_tests(storage LINKS storage faulty_disk)
 crema_tests(config LINKS config behaviors phonenumber::phonenumber)
 crema_tests(base/process LINKS base_process)

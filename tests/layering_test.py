@@ -62,6 +62,7 @@ RULES = {
     "include": Rule([], posix=False),
     # A system has the public headers and its own files, as one in another repository has.
     "behaviors": Rule([], posix=False, beside=True),
+    "devices": Rule(["devices"], posix=False),
     "kakaotalk": Rule([], ["nlohmann/json"], posix=False),
     "base/text": Rule(["base/text"], posix=False, public=False),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
@@ -83,12 +84,12 @@ RULES = {
     "actors": Rule([*CORE, "base/calendar", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
-    "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
+    "http": Rule([*CORE, "base", "devices", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # What app/serve runs: it puts the parts together, and asks no library for anything.
-    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
+    "app/commands": Rule([*CORE, "actors", "app/cli", "app/commands", "app/outbound", "base", "cluster", "config", "devices", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path in ("app/outbound/client.cpp", "app/outbound/notifications.cpp"), "libpq": lambda path: path == "app/outbound/postgresql_copy.cpp"}),
     # Puts nodes together as app/ does, for tests. It knows no system and no test framework.
     "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),

@@ -8,6 +8,7 @@ import { applyPreferences } from "./core/preferences";
 import { go, place, startRouter } from "./core/router";
 import { awaitSession, identityOf, session, signInNeeded, watchSession } from "./core/session";
 import { systemName } from "./core/site";
+import { devicePages } from "./devices/pages";
 import { findPage, type Page, type PageProps, pagesOfSystem, type Storefront, useStorefront } from "./pages";
 import { Frame } from "./parts/frame";
 import { Empty, Loading } from "./parts/shown";
@@ -17,7 +18,7 @@ import { say as sayWelcome } from "./welcome/texts";
 
 const welcome: Page = { path: "", title: () => sayWelcome("welcome"), load: () => import("./welcome/welcome") };
 const menus = [
-  { title: systemName, pages: [welcome, ...pagesOfSystem] },
+  { title: systemName, pages: [welcome, ...pagesOfSystem, ...devicePages] },
   { title: say("console"), pages: consolePages },
 ];
 const pages = menus.flatMap(menu => menu.pages);

@@ -245,6 +245,8 @@ served_systems::served_systems(const system_catalog& catalog, const std::string&
                                const shared_parts& shared, const process::signals& signals) {
   if (system.empty() && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
+  if (system.empty() && v.get_bool("security.devices"))
+    throw config::config_error("security.devices is set, and devices belong to one system: name it instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
   if (system.empty())
     directory.emplace(root);

@@ -22,6 +22,7 @@
 #include "app/cli/terminal.hpp"
 #include "app/commands/issuer.hpp"
 #include "app/commands/offline.hpp"
+#include "app/commands/owner_link.hpp"
 #include "app/commands/served_system.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/outbound/otlp_exporter.hpp"
@@ -125,6 +126,13 @@ void log_missing_settings(const served_systems& systems) {
 
 http::webhook_parts webhook_parts_of(commands::served_system& s) {
   return {&s.settings.runtime.system, [&s](const context_declaration& service) { return s.services->secrets_of(service); }, &s.metrics};
+}
+
+// No browser can open an address that stands for all interfaces.
+std::string url_for_browsers(const http::server_settings& s, std::uint16_t port) {
+  auto host = s.listen.substr(0, s.listen.rfind(':'));
+  if (host == "0.0.0.0" || host == "[::]") host = "localhost";
+  return (s.certificate_file.empty() ? "http://" : "https://") + host + ":" + std::to_string(port);
 }
 
 std::string what_is_served(const config::node_settings& s, const std::string& system, std::uint16_t port) {
@@ -277,6 +285,9 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
     const auto status = what_is_served(settings, options.system, server.port());
     std::cout << version << ' ' << status << std::endl;
     if (for_kafka) std::cout << "Kafka's clients read its events at " << topics.kafka_address() << std::endl;
+    std::jthread owner_link;
+    if (const auto& s = settings.http; s.devices)
+      owner_link = commands::start_printing_owner_link(*mounts.front().door, url_for_browsers(s, server.port()), s.owner_link);
     process::tell_service_manager(process::phase::ready, status);
     while (await_request(signals, systems) == process::request::reload) {
       process::tell_service_manager(process::phase::reloading, status);

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include <crema/devices.hpp>
 #include <crema/kakaotalk.hpp>
 #include <crema/payments.hpp>
 #include <crema/system_builder.hpp>
@@ -208,6 +209,7 @@ system_declaration cafeteria() {
       .sum("sumOfDayByProduct", "findByDay", &daily_sale::product_name);
 
   kakaotalk::declare(s);
+  devices::declare(s, {"barista", "display", "manager"});
 
   return std::move(s).build();
 }

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <exception>
+#include <limits>
 #include <stdexcept>
 #include <utility>
 
+#include <crema/guest.hpp>
 #include "base/text/text.hpp"
+#include "http/access/device_list.hpp"
+#include "http/identity/digest.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/message/representation.hpp"
 
@@ -40,7 +44,8 @@ bool is_from_foreign_page(const request& r) {
 
 constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
 constexpr std::string_view cors_request_headers =
-    "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, tracestate";
+    "Accept, Authorization, Content-Type, Crema-Guest-Key, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, "
+    "tracestate";
 constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
     "RateLimit-Limit, "
@@ -111,6 +116,11 @@ bool tries_to_prove(const request& r) noexcept {
 
 std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
   return cookie_line(session_cookie, token, path, "Strict", {});
+}
+
+std::string begin_device_session(std::string_view token, std::string_view path) {
+  constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // by browsers
+  return *cookie_line(session_cookie, token, path, "Strict", longest_kept_s);
 }
 
 std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
@@ -186,8 +196,17 @@ std::optional<problem> management_guard::refuse(const request& r) const {
   return std::nullopt;
 }
 
+std::variant<person_ptr, problem> admit_guest(const request& r) {
+  const auto& key = r.guest_key;
+  if (key.size() < 32 || key.size() > 128 || key.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+    return bad_parameter("Crema-Guest-Key", "32 to 128 random hexadecimal digits are expected.");
+  const nlohmann::json claims{{guest_digest::field_name, identity::digest_of(key)}};
+  return std::make_shared<const identity::person>(identity::person{{}, {anonymous_role}, claims, std::numeric_limits<std::int64_t>::max()});
+}
+
 doorkeeper::doorkeeper(const server_settings& s, issuer_link link)
     : management(s.management_token),
+      has_devices_(s.devices),
       judge_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_judge>(s.tokens)),
       machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
       issuer_(judge_ && link ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(link)) : nullptr) {}
@@ -197,6 +216,9 @@ std::variant<person_ptr, problem> doorkeeper::admit(const request& r) const {
   const auto sent = token_of(r);
   if (!sent.empty() && bearer_token(r).empty())
     if (auto refused = check_csrf(r)) return std::move(*refused);
+  if (r.device) return r.device;
+  if (has_devices_ && sent.starts_with(device_key::token_prefix))
+    return admitted({nullptr, "This device is signed out. Ask a manager for a new link."});
   // A gateway's certificate says nothing of those for whom it asks.
   const bool shows_own = machines_ && !r.certificate_name.empty() && !was_forwarded(r);
   if (sent.empty() && !shows_own) return unauthorized("Send a token or an API key: 'Authorization: Bearer …'.");

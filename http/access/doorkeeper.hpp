@@ -40,6 +40,8 @@ bool tries_to_prove(const request& r) noexcept;
 
 /// The header line that begins the session. Nothing: the token is too long for a cookie. `path`: below which the browser sends it.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
+/// The same for a device, whose cookie outlasts the browser's process.
+std::string begin_device_session(std::string_view token, std::string_view path);
 std::string end_session(std::string_view path);
 /// Of an attempt to sign in at the issuer, whose site the browser comes back from. 0 seconds: it ends. Nothing: it is too long.
 std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s);
@@ -98,13 +100,16 @@ class management_guard {
 
 using person_ptr = std::shared_ptr<const identity::person>;  ///< null: nobody is asked for an identity
 
+/// The guest whose key the request has, or why that is no key.
+std::variant<person_ptr, problem> admit_guest(const request& r);
+
 /// All systems of a server have the same one.
 class doorkeeper {
  public:
   /// Throws std::invalid_argument, which names the setting.
   explicit doorkeeper(const server_settings& settings, issuer_link link = {});
 
-  bool asks() const noexcept { return judge_ != nullptr || machines_ != nullptr; }
+  bool asks() const noexcept { return judge_ != nullptr || machines_ != nullptr || has_devices_; }
   /// Who sends the request, or why the sender is not let in.
   std::variant<person_ptr, problem> admit(const request& r) const;
   /// Who has this token or API key, which must not be empty, or why it does not count. Only where somebody is asked.
@@ -132,6 +137,7 @@ class doorkeeper {
   management_guard management;
 
  private:
+  const bool has_devices_;
   const std::unique_ptr<identity::token_judge> judge_;      // null: no token counts
   const std::unique_ptr<identity::machine_list> machines_;  // null: there are none
   const std::shared_ptr<const issuer_client> issuer_;

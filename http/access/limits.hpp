@@ -126,6 +126,7 @@ class open_requests {
 
   /// `client`: a hash of who it is. Nothing: it has as many as it may have.
   std::optional<place> enter(std::uint64_t client);
+  std::size_t per_client_max() const noexcept { return max_; }
 
  private:
   void leave(std::uint64_t client);

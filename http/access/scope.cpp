@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <crema/guest.hpp>
 #include "core/json.hpp"
 
 namespace crema::http {
@@ -17,6 +18,10 @@ scope scope_of(const identity::person& who, const resource_declaration& into, st
       r.all = true;
   }
   return r;
+}
+
+bool has_guests(const resource_declaration& resource) {
+  return std::ranges::any_of(resource.grants, [](const auto& g) { return g.role == anonymous_role; });
 }
 
 const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,

@@ -21,6 +21,9 @@ struct scope {
 /// `what`: "read", or as name_of(verb_declaration) has it.
 scope scope_of(const identity::person& who, const resource_declaration& into, std::string_view what);
 
+/// Whether the role `anonymous` has a grant here.
+bool has_guests(const resource_declaration& resource);
+
 /// A context whose events the person may not all read: the one that is named, or any. nullptr: there is none.
 const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
                                               std::optional<std::uint16_t> context);

@@ -44,6 +44,7 @@ constexpr named_field named_fields[] = {{"idempotency-key", &request::idempotenc
                                         {"sec-fetch-site", &request::sec_fetch_site},
                                         {"crema-read", &request::crema_read},
                                         {"crema-page", &request::crema_page},
+                                        {"crema-guest-key", &request::guest_key},
                                         {"prefer", &request::prefer}};
 
 std::string request::*member_of(beast::http::field f, std::string_view name) noexcept {
@@ -173,6 +174,7 @@ void request_parser::on_field_impl(beast::http::field f, string_view name, strin
   if (f == beast::http::field::host) ++r_.host_count;
   if (f == beast::http::field::transfer_encoding) r_.has_transfer_encoding = true;
   if (member == &request::idempotency_key) r_.idempotency_key_repeats = std::exchange(r_.has_idempotency_key, true);
+  if (member == &request::guest_key) r_.has_guest_key = true;
   if (repeats) into.append(", ");  // RFC 9110, 5.3: a list
   into.append(text.data(), text.size());
 }

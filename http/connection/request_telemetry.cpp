@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <crema/guest.hpp>
 #include "base/telemetry/log.hpp"
 
 namespace crema::http {
@@ -19,6 +20,17 @@ std::uint64_t next_random(std::uint64_t& state) noexcept {
 }
 
 std::int64_t micros(std::chrono::steady_clock::duration d) { return std::chrono::duration_cast<std::chrono::microseconds>(d).count(); }
+
+bool changes_devices(const answered_request& a) {
+  if (a.at == nullptr || !a.at->devices || (a.r.verb != method::post && a.r.verb != method::remove)) return false;
+  const auto& entry = *a.at->table.find(resource_of(a.at->door.system(), a.at->devices->rows()).collection);
+  return a.route == a.at->first_route + entry.collection_route || a.route == a.at->first_route + entry.item_route;
+}
+
+std::string audited_sender(const answered_request& a) {
+  if (a.at == nullptr) return {};
+  return a.at->is_from_guest(a.r) ? anonymous_role : a.at->people.name_of_caller(a.r);
+}
 
 }  // namespace
 
@@ -148,14 +160,14 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
   r.seconds.observe(seconds);
 }
 
-// What changes the node, who signs in and out, and who was not let in.
+// What changes the node or its devices, who signs in and out, and who was not let in.
 void request_telemetry::note_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
   const auto traits = systems_.traits_of(a.route);
   const bool changes_node = has(traits, path_trait::changes_by_get) ||
                             (has(traits, path_trait::is_operation) && !is_reading(a.r.verb) && a.r.verb != method::options);
-  if (!changes_node && !signed_in_or_out && a.status != 401 && a.status != 403) return;
+  if (!changes_node && !changes_devices(a) && !signed_in_or_out && a.status != 401 && a.status != 403) return;
   const auto trace = trace_id_text(a.r.trace);
-  const auto who = signed_in_or_out ? *signed_in_or_out : a.at == nullptr ? std::string() : a.at->people.name_of_caller(a.r);
+  const auto who = signed_in_or_out ? *signed_in_or_out : audited_sender(a);
   std::string room;
   const auto target = without_searched_values(a.r.target, room).substr(0, audited_target_max);
   const identity::audit_entry entry{a.r.now.ms, who, client_address(a.r, trusted_), name_of(a.r.verb), target, a.status, trace};

@@ -47,9 +47,8 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
   return (address.is_v6() ? "[" + text + "]" : text) + ":" + std::to_string(at.port());
 }
 
-problem too_many_open(const server_settings& s) {
-  auto detail =
-      "You have " + std::to_string(s.open_per_client_max) + " requests and event streams open, which is the most. Wait until one ends.";
+problem too_many_open(std::size_t open_max) {
+  auto detail = "You have " + std::to_string(open_max) + " requests and event streams open, which is the most. Wait until one ends.";
   return {problem_code::too_many_requests, std::move(detail), {}, 1000};
 }
 
@@ -272,6 +271,32 @@ void session::handle() {
   at_ = engine_->systems.find(request_.target);
   if (const auto refused = check_rate_limit()) return write(render(*refused, request_));
   if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
+  if (request_.has_guest_key) request_.network = client_at(client_address(request_, engine_->trusted));
+  if (const auto key = at_ != nullptr ? at_->device_key_in(request_) : std::nullopt) return look_up_device(*key);
+  dispatch();
+}
+
+// A linearizable read, also with Crema-Read: local. So no node accepts a device after its revocation was acknowledged.
+void session::look_up_device(const device_key& key) {
+  begin_waiting();
+  set_deadline_ms(engine_->settings.request_time_limit_ms);
+  const auto go_on = [this](const auto& find) {
+    if (at_->door.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; ask again."), request_));
+    try {
+      request_.device = find();
+    } catch (const std::exception& e) { return answer_waiting(failed(e)); }
+    dispatch();
+  };
+  if (at_->door.queries_wait(key.id))
+    return at_->door.fetch(at_->devices->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
+                             row ? go_on([&] { return at_->devices->person_of(key, *row); }) : answer_waiting(render(row.why(), request_));
+                           }));
+  at_->door.await_linearizable_of(key.id, back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
+                                    why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->devices->get(key); });
+                                  }));
+}
+
+void session::dispatch() {
   if (at_ == nullptr || !at_->door.may_lag() || !reads_rows()) return carry_out(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->door.lag_ms();
@@ -293,9 +318,12 @@ std::optional<problem> session::check_rate_limit() {
 
 // The leader decides commands, but whether their row is there for the sender, and as it was, is looked at here.
 bool session::reads_rows() const {
-  const bool looks_first =
-      !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() || tries_to_prove(request_);
-  const bool reads = is_reading(request_.verb) || (looks_first && request_.verb != method::post && request_.verb != method::options);
+  const bool looks_first = !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() ||
+                           tries_to_prove(request_) || at_->is_from_guest(request_);
+  const auto changes_row = [&] {
+    return request_.verb == method::post ? at_->item_in(request_).has_value() : request_.verb != method::options;
+  };
+  const bool reads = is_reading(request_.verb) || (looks_first && changes_row());
   return reads && at_->reads_data(request_);
 }
 
@@ -354,8 +382,9 @@ void session::carry_out(action a) {
   if (const auto* plan = std::get_if<ask_plan>(&a.what); plan != nullptr && plan->command.is_external_fact) {
     engine_->limiter.charge(address, -1, request_.ticks_ms);  // a service sends all its authentic webhooks from a few addresses
   } else {
-    auto place = engine_->open.enter(a.client != 0 ? a.client : client_at(address));
-    if (!place) return write(render(too_many_open(engine_->settings), request_));
+    auto& open = at_ != nullptr && at_->is_from_guest(request_) ? engine_->open_of_guests : engine_->open;
+    auto place = open.enter(a.client != 0 ? a.client : client_at(address));
+    if (!place) return write(render(too_many_open(open.per_client_max()), request_));
     place_ = std::move(*place);
   }
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));

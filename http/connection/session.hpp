@@ -65,6 +65,8 @@ class session : public std::enable_shared_from_this<session> {
   void begin_request();
   void handle();
   std::optional<problem> check_rate_limit();
+  void look_up_device(const device_key& key);
+  void dispatch();
   bool reads_rows() const;
   void await_linearizable();
   void route_reader();
@@ -137,8 +139,14 @@ class session : public std::enable_shared_from_this<session> {
   std::pair<response, bool> take_piece(response into, const piece_maker& next) const;
   void next_piece();
   void stream_step();
-  std::optional<event_page> read_page(const event_query& query) const;
-  void stream_page(std::optional<event_page> found);
+  struct stream_news {
+    event_page page;
+    std::string row;    // as stream_plan::read_row has it
+    bool ends = false;  // the reader may see nothing more
+  };
+  std::optional<stream_news> read_news(const event_query& query, const decltype(stream_plan::read_row)& read_row,
+                                       const std::optional<device_key>& device) const;
+  void stream_page(std::optional<stream_news> news);
   void send_heartbeat();
   void confirm_state();
   std::function<void()> waker();
@@ -196,6 +204,8 @@ class session : public std::enable_shared_from_this<session> {
 
   struct stream_state {
     stream_plan plan;
+    std::optional<device_key> device;     // of the reader
+    std::string row;                      // as it was last sent
     std::shared_ptr<piece_maker> pieces;  // set: these are sent, and no events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);

@@ -16,6 +16,9 @@ namespace {
 // many that others would notice.
 constexpr std::uint32_t looked_at_once = 32, looked_at_a_turn = 2000;
 
+// The commit of a view has no events, so it may wake nobody.
+constexpr std::chrono::milliseconds view_row_interval{500};
+
 bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty(); }
 
 }  // namespace
@@ -27,7 +30,9 @@ bool session::begin_stream(const response& head, bool ends_connection) {
     write({head.status, head.content_type, {}, head.headers}, framed);
     return false;
   }
-  if (!try_enter(engine_->streams, engine_->settings.event_streams_max)) {
+  const auto streams_max = engine_->settings.event_streams_max;
+  const auto reserved = at_->is_from_guest(request_) ? streams_max / 4 : 0;  // for those who have signed in
+  if (!try_enter(engine_->streams, streams_max - reserved)) {
     write(render(problem{problem_code::overloaded, "Too many streams are open.", {}, 5000}, request_));
     return false;
   }
@@ -50,6 +55,7 @@ void session::start_stream(stream_plan plan) {
   if (plan.tells_place) head.header("Crema-From", place_of(at_->door, plan.query.from));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
+  if (request_.device) stream_->device = at_->device_key_in(request_);
   // Before the first read: what is committed in between must wake us.
   if (stream_->plan.follow || !at_->door.shards().empty()) stream_->wakes = at_->door.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
@@ -118,30 +124,46 @@ void session::stream_step() {
   phase_ = phase::streaming;
   request_.now = wall_clock();
   // A follower reads on only while its token counts, and it has not signed out.
-  if (stream_->plan.follow && (engine_->draining() || std::holds_alternative<problem>(at_->people.admit(request_))))
-    return write_piece(true);
+  const auto is_out = [&] { return !at_->is_from_guest(request_) && std::holds_alternative<problem>(at_->people.admit(request_)); };
+  if (stream_->plan.follow && (engine_->draining() || is_out())) return write_piece(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
-  const bool takes_time = (chooses(query) && stream_->behind) || at_->door.queries_wait(query.context ? query.id : std::nullopt);
+  const bool takes_time = (chooses(query) && stream_->behind) || at_->door.queries_wait(query.context ? query.id : std::nullopt) ||
+                          (stream_->device && at_->door.queries_wait(stream_->device->id));
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
-  if (!takes_time) return stream_page(read_page(query));
+  if (!takes_time) return stream_page(read_news(query, stream_->plan.read_row, stream_->device));
   no_deadline();
-  auto work = [this, query = std::move(query)] { return read_page(query); };
-  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::optional<event_page> found) { stream_page(std::move(found)); });
+  auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, device = stream_->device] {
+    return read_news(query, read_row, device);
+  };
+  off_loop(engine_->pool_for(at_->door), std::move(work), [this](std::optional<stream_news> news) { stream_page(std::move(news)); });
 }
 
 // On any thread. Nothing: it failed, and was logged.
-std::optional<event_page> session::read_page(const event_query& query) const {
+std::optional<session::stream_news> session::read_news(const event_query& query, const decltype(stream_plan::read_row)& read_row,
+                                                       const std::optional<device_key>& device) const {
   try {
-    return at_->door.events(query);
+    stream_news news;
+    if (read_row) {
+      news.row = read_row().value_or("");
+      news.ends = news.row.empty();
+      news.page.at_end = true;
+    } else {
+      news.page = at_->door.events(query);
+    }
+    if (device && !at_->devices->get(*device)) news.ends = true;  // last, so that what follows a revocation is not sent
+    return news;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
     return std::nullopt;
   }
 }
 
-void session::stream_page(std::optional<event_page> found) {
-  if (!found) return hard_close();  // without the last chunk: the client can tell that this is not the end
+void session::stream_page(std::optional<stream_news> news) {
+  if (!news) return hard_close();  // without the last chunk: the client can tell that this is not the end
+  if (news->ends) return stream_->plan.follow ? write_piece(true) : hard_close();
+  if (news->row != stream_->row) body_ += stream_->row = std::move(news->row);
+  auto* const found = &news->page;
   for (const auto& e : found->events) append_feed_entry(body_, at_->door, e, stream_->plan.sse, stream_->plan.times);
   stream_->plan.query.from = found->next;
   stream_->plan.query.trail = std::move(found->trail);
@@ -174,7 +196,7 @@ void session::confirm_state() {
     wake_up();
   };
   const auto& query = stream_->plan.query;
-  if (query.context && query.id)
+  if (query.context && query.id && !stream_->device)  // a device may live in another shard
     at_->door.await_linearizable_of(*query.id, std::move(go));
   else
     at_->door.await_linearizable(std::move(go));
@@ -214,7 +236,7 @@ void session::on_piece_written(const error_code& ec, bool last) {
 
 void session::stream_sleep() {
   phase_ = phase::stream_idle;
-  set_deadline(stream_->heartbeat_at);
+  set_deadline(stream_->plan.read_row ? std::min(stream_->heartbeat_at, steady::now() + view_row_interval) : stream_->heartbeat_at);
   // By way of the queue: with many commits and few matches this would otherwise call itself ever deeper.
   if (stream_->woken->load()) net::post(socket_.get_executor(), [self = shared_from_this()] { self->wake(); });
 }

@@ -11,6 +11,7 @@
 #include "http/identity/person.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
+#include "http/resources/rows.hpp"
 
 namespace crema::http {
 
@@ -63,8 +64,7 @@ std::optional<problem> check_place(const front_door& door, const request& r, con
                                                ": it is of another history. Begin anew."};
 }
 
-// from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
-std::optional<problem> read_position(const front_door& door, const request& r, const uri& target, stream_plan& plan) {
+std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
   plan.sse = prefers_event_stream(r.accept);
   plan.follow = plan.sse;
   plan.times = asked_times(r.accept);
@@ -72,6 +72,12 @@ std::optional<problem> read_position(const front_door& door, const request& r, c
     if (*text != "true" && *text != "false") return bad_parameter("follow", "true or false is expected.");
     plan.follow = *text == "true";
   }
+  return std::nullopt;
+}
+
+// from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
+std::optional<problem> read_position(const front_door& door, const request& r, const uri& target, stream_plan& plan) {
+  if (auto p = read_stream_form(r, target, plan)) return p;
   std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
     plan.query.from = door.next_offset();
@@ -218,6 +224,7 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
 
 action answer_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
+  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
   feed::batch_request wanted;
   if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
   // Between nodes a request has no headers, so what Accept says of times goes as a parameter.
@@ -237,6 +244,23 @@ action answer_batch(const site& s, const call_ptr& c) {
     });
   });
   return wanted.wait_ms == 0 ? std::move(taking) : unless_reader_leaves(s, wanted.group_name, std::move(taking));
+}
+
+// A view records no events. Its stream has the row as it is, so a reader that comes back needs no place.
+action follow_view_row(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
+  if (!visible_row(s, *c, entry, id)) return render(no_such_resource(), c->r);
+  stream_plan plan;
+  if (auto p = read_stream_form(c->r, c->target, plan)) return render(*p, c->r);
+  plan.query.context = s.door.system().views[entry.ref.index].context;
+  plan.query.id = id;
+  plan.read_row = [&s, c, &entry, id, sse = plan.sse, times = plan.times]() -> std::optional<std::string> {
+    const auto row = visible_row(s, *c, entry, id);
+    if (!row) return std::nullopt;
+    std::string text = sse ? "data: " : "";
+    append_plain_row(text, *entry.declared->row, *row, times);
+    return text + (sse ? "\n\n" : "\n");
+  };
+  return plan;
 }
 
 }  // namespace
@@ -264,6 +288,7 @@ action answer_events(const site& s, const call_ptr& c) {
 
 action answer_history_of(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
+  if (entry.context == nullptr) return follow_view_row(s, c, entry, id);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
   if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);
@@ -284,6 +309,7 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (entry.context == nullptr) return not_found(c->r, "A view's rows cause nothing; ask for the trace of the aggregate that they show.");
   if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
+  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
   // The trace of something that many people use has their orders in it: it is for those who may read all events.
   if (may_read_all(*c, entry))
     if (const auto refused = refuse_events(s, *c, {})) return render(*refused, c->r);
@@ -297,6 +323,7 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
 
 action acknowledge_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
+  if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   const auto name = identity::text_at(std::get<json>(parsed), "group");

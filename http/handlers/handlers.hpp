@@ -67,7 +67,9 @@ bool may_read(const site& s, const call& c, const resource_entry& entry, std::ui
 std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
 /// `context`: whose events are asked for; nothing: those of all.
 std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context);
-/// Refuses the command, or writes into it which roles allow it, if it has a `sender`.
+/// For what shows more than single rows, or keeps state at the node: traces and consumer groups.
+std::optional<problem> refuse_guest(const site& s, const call& c);
+/// Refuses the command, or writes into it what the body cannot say: its parts `sender`, `guest_digest` and `guest_network`.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
 
 // paths.cpp

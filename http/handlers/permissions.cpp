@@ -1,9 +1,12 @@
 // Who may do what: every rule by which a sender's roles decide on a path, a row, events or a command. The router calls let_in() before any
 // handler; handlers call the others before they show or change anything. A row that the sender may not read is 404, so nobody learns that
 // it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
+// A guest is held to the grants there, too.
 #include <algorithm>
 
+#include <crema/guest.hpp>
 #include <crema/sender.hpp>
+#include "devices/device.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/limits.hpp"
 #include "http/access/scope.hpp"
@@ -37,16 +40,37 @@ std::optional<problem> identify(const site& s, call& c) {
   return verdict ? refuse_over_limit(*verdict, c.limits) : std::nullopt;
 }
 
+// A new key costs nothing, so limits count by address.
+std::optional<problem> identify_guest(const site& s, call& c) {
+  if (s.guest_limits.on())
+    if (auto refused = refuse_over_limit(s.guest_limits.take(c.r.network, c.r.ticks_ms), c.limits)) return refused;
+  auto admitted = admit_guest(c.r);
+  if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
+  c.who = std::get<person_ptr>(std::move(admitted));
+  return std::nullopt;
+}
+
+void fill_hidden(value& command, std::string_view name, const scalar& with) {
+  if (const auto* const field = command.type().find(name); field != nullptr && field->hidden) command = command.with(*field, with);
+}
+
 }  // namespace
 
 std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
-  if (!s.people.asks() || c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
+  if (c.r.from_node || c.r.verb == method::options || has(traits, path_trait::for_everybody)) return std::nullopt;
   const bool is_operation = has(traits, path_trait::is_operation);
+  if (s.is_from_guest(c.r)) return is_operation ? refuse_guest(s, c) : identify_guest(s, c);
+  if (!s.people.asks()) return std::nullopt;
   if (is_operation && s.people.management.knows(c.r)) return std::nullopt;
   if (auto refused = identify(s, c)) return refused;
   if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
   if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
   return not_allowed("Only an operator may look here.");
+}
+
+std::optional<problem> refuse_guest(const site& s, const call& c) {
+  if (!s.is_from_guest(c.r)) return std::nullopt;
+  return not_allowed("A guest may not do this. Sign in, and leave out the header Crema-Guest-Key.");
 }
 
 std::optional<problem> refuse_operator(const site& s, const request& r) {
@@ -104,7 +128,15 @@ std::optional<problem> refuse_events(const site& s, const call& c, std::optional
 
 // A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
-  if (!c.who || c.who->has(identity::manager)) return std::nullopt;
+  if (!c.who) return std::nullopt;
+  if (s.devices && command.command.as<devices::invite_device>() != nullptr)
+    fill_hidden(command.command, devices::data_history::field_name, s.door.history());
+  if (c.who->has(identity::manager)) return std::nullopt;
+  if (s.is_from_guest(c.r)) {
+    const auto& digest = c.who->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
+    fill_hidden(command.command, guest_digest::field_name, std::string_view(digest));
+    fill_hidden(command.command, guest_network::field_name, static_cast<std::int64_t>(c.r.network % guest_network::count));
+  }
   const auto& type = command.command.type();
   const auto is_own = [&](std::size_t field) {
     const auto subject = command.id ? s.door.get(entry.ref, *command.id).value_or(stored_row{}).row : command.command;
@@ -117,7 +149,7 @@ std::optional<problem> authorize_command(const site& s, const call& c, const res
       if (c.who->has(g.role) && std::ranges::count(g.may, name_of(v)) > 0 && (!g.own || is_own(*g.own))) roles += sender::listed(g.role);
   }
   if (roles.empty()) return roles_do_not_allow();
-  if (const auto* const field = type.find(sender::field_name)) command.command = command.command.with(*field, std::string_view(roles));
+  fill_hidden(command.command, sender::field_name, std::string_view(roles));
   return std::nullopt;
 }
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {
@@ -11,6 +12,8 @@ namespace crema::http {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::uint32_t guest_burst_s = 10;
 
 bool is_plain_prefix(std::string_view prefix) {
   return prefix.size() > 1 && prefix.front() == '/' && prefix.find_first_of("/?%#", 1) == std::string_view::npos;
@@ -31,8 +34,7 @@ action answer_resource(const site& s, const call_ptr& c, const resource_entry& e
     if (auto refused = refuse_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
     return on_route(entry.item_route, is_reading(r.verb) ? read_item(s, c, entry, *id) : plan_command(s, *c, entry, id));
   }
-  if (id && c->size() == 3 && (*c)[2] == "events" && entry.context != nullptr)
-    return on_route(entry.events_route, answer_history_of(s, c, entry, *id));
+  if (id && c->size() == 3 && (*c)[2] == "events") return on_route(entry.events_route, answer_history_of(s, c, entry, *id));
   if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, answer_causal_tree(s, c, entry, *id));
   for (const auto& a : entry.actions) {
     if (!id || c->size() != 3 || (*c)[2] != a.declared->action) continue;
@@ -92,9 +94,21 @@ site::site(const server_settings& its_settings, const mounted& m, doorkeeper& it
       table(door.system(), fixed_paths()),
       webhooks(door.system(), m.webhooks),
       files(settings, door.system().name),
-      role_limits(settings.role_limits, settings.rate_burst) {
+      role_limits(settings.role_limits, settings.rate_burst),
+      takes_guests(std::ranges::any_of(table.resources(), [](const auto& entry) { return has_guests(*entry.declared); })),
+      guest_limits(settings.guest_requests_per_s, settings.guest_requests_per_s * guest_burst_s),
+      devices(settings.devices ? std::optional(device_list(door)) : std::nullopt) {
   for (auto* const shard : door.shards())
     shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, history}, people));
+}
+
+// What needs no identity is answered also while the device's shard is unavailable.
+std::optional<device_key> site::device_key_in(const request& r) const {
+  if (!devices) return std::nullopt;
+  const auto path = r.path().substr(prefix.size());
+  const bool is_public = path == "/" || path.starts_with("/ui/") || path.starts_with("/actuator/health/");
+  if (is_public || (is_from_guest(r) && path != "/session")) return std::nullopt;
+  return device_key::of_token(token_of(r));
 }
 
 bool site::reads_data(const request& r) const {

@@ -24,6 +24,7 @@
 #include "base/telemetry/trace.hpp"
 #include "core/json.hpp"
 #include "core/ports/front_door.hpp"
+#include "http/access/device_list.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/limits.hpp"
@@ -48,7 +49,7 @@ struct ask_plan {
   /// Set: nothing may be done, and the client is told this, unless the command was carried out before under the same key.
   std::optional<problem> refused = {};
   std::uint32_t wait_s = 0;  ///< for so long the answer waits while the resource is pending
-  /// Set: the command is a webhook's, has no `entry`, and this makes its response.
+  /// Set: the command is a webhook's or a sign-in's, has no `entry`, and this makes its response.
   std::function<response(const request&, const command_answer&)> respond = {};
 };
 /// A resource is pending, and the client prefers to wait until it is not.
@@ -77,6 +78,8 @@ struct stream_plan {
   time_form times = time_form::basic;
   bool tells_place = false;  ///< the follower learns where it begins before the first event, so that it can come back to that
   std::string lost;          ///< SSE: why the follower's place is not in this history; it is told so, and nothing else
+  /// Set: the stream has a row of a view in place of events, again whenever this text changes. Nothing: the row has gone.
+  std::function<std::optional<std::string>()> read_row = {};
 };
 /// Appends the next piece of a long body, and says whether there are more.
 using piece_maker = std::function<result<bool>(std::string& body)>;
@@ -127,6 +130,9 @@ struct site {
   const webhook_handler webhooks;
   const pages files;
   const role_rate_limits role_limits;
+  const bool takes_guests;
+  mutable rate_limiter guest_limits;                ///< by address
+  const std::optional<device_list> devices;         ///< nothing: security.devices is off
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
   std::atomic<bool> is_draining = false;
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
@@ -135,6 +141,10 @@ struct site {
   /// For the handlers of paths that a leader answers: they are given the site of one shard.
   shard_operations& shard() const noexcept { return door.shard(0); }
   bool ready() const noexcept { return door.ready() && !is_draining; }
+  /// A guest's key counts before any cookie or token.
+  bool is_from_guest(const request& r) const noexcept { return r.has_guest_key && takes_guests; }
+  /// The session of a device that has to be looked up before the request is routed.
+  std::optional<device_key> device_key_in(const request& r) const;
   /// What links begin with, as this client knows the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// The same without scheme and host.

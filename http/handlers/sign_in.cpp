@@ -1,11 +1,14 @@
-// How a browser signs in and out: with a token by /session, or at the issuer by /session/sign-in and back by /session/callback.
+// How a browser signs in and out: with a token or the link of a device by /session, or at the issuer by /session/sign-in and back by
+// /session/callback.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "devices/device.hpp"
 #include "http/access/doorkeeper.hpp"
 #include "http/access/issuer.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/identity/digest.hpp"
 #include "http/identity/person.hpp"
 #include "http/identity/tokens.hpp"
 
@@ -51,20 +54,76 @@ json own_values(const identity::person& who, const std::vector<resource_entry>& 
   return own;
 }
 
-response describe_session(const site& s, const identity::person* who) {
+response describe_session(const site& s, const identity::person* who, std::optional<std::uint64_t> device = {}) {
   json said{{"asks", s.people.asks()}};
+  if (s.devices) said["deviceRoles"] = devices::roles_in(s.webhooks.settings());
+  if (device) said["device"] = *device;
   if (who != nullptr) {
     said.update({{"signedIn", true}, {"name", shown_name(*who)}, {"roles", who->roles}, {"own", own_values(*who, s.table.resources())}});
     if (who->until_s <= last_timestamp_ms / 1000) said["until"] = utc_text({who->until_s * 1000});  // else: for ever
   } else if (s.people.asks()) {
     said.update({{"signedIn", false}, {"issuer", s.people.issuer() != nullptr}});
+    if (s.devices) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
   }
   return json_document(said);
 }
 
-response sign_in(const site& s, const request& r) {
+ask_plan ask_device(const site& s, const request& r, std::uint64_t id, value command, decltype(ask_plan::respond) respond) {
+  ask_plan plan;
+  plan.command.context = s.devices->rows().index;
+  plan.command.id = id;
+  plan.command.command = std::move(command);
+  plan.command.trace = r.trace;
+  plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
+  plan.respond = std::move(respond);
+  return plan;
+}
+
+problem unusable_link() { return unauthorized("This link is incomplete, used, expired or revoked. Ask a manager for a new one."); }
+
+// The session gets a key of its own, so a link that stays in a chat or in a browser's history is worth nothing.
+action sign_in_by_link(const site& s, const request& r, const std::string& text) {
+  const auto link = s.devices ? device_key::of_link(text) : std::nullopt;
+  if (!link) return render(unusable_link(), r);
+  // Otherwise a manager who tries out a link would lose her own session.
+  if (r.device) return render(problem{problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
+  const std::string history(s.door.history());
+  if (history.empty()) return render(rejection::stopped("This node is starting; ask again."), r);
+  const auto token = std::string(device_key::token_prefix) + std::to_string(link->id) + "." + identity::random_secret("for a device");
+  const auto key = device_key::of_token(token).value();
+  const auto command =
+      compose<devices::sign_in_device>(devices::link_key{link->digest}, devices::key_digest{key.digest}, devices::data_history{history});
+  return ask_device(s, r, key.id, value::of(command), [&s, token, key](const request& now, const command_answer& done) {
+    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
+    const auto who = done.refused ? nullptr : s.devices->person_of(key, done.resource);
+    if (!who) return render(unusable_link(), now);
+    auto answer = describe_session(s, who.get(), key.id);
+    answer.headers += begin_device_session(token, s.path_ahead(now));
+    answer.signed_in_or_out = identity::name_of(*who);
+    return answer;
+  });
+}
+
+action sign_out_device(const site& s, const request& r, std::uint64_t id) {
+  return ask_device(s, r, id, value::of(devices::revoke_device{}), [&s](const request& now, const command_answer& done) {
+    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
+    response answer{204, {}, {}, end_session(s.path_ahead(now))};
+    answer.signed_in_or_out = identity::name_of(*now.device);
+    return answer;
+  });
+}
+
+// Renews the cookie, so that a device that is in use stays signed in.
+response describe_device(const site& s, const request& r, std::uint64_t id) {
+  auto answer = describe_session(s, r.device.get(), id);
+  if (bearer_token(r).empty()) answer.headers += begin_device_session(token_of(r), s.path_ahead(r));
+  return answer;
+}
+
+action sign_in(const site& s, const request& r) {
   const auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* const p = std::get_if<problem>(&parsed)) return render(*p, r);
+  if (const auto& body = std::get<json>(parsed); body.contains("link")) return sign_in_by_link(s, r, identity::text_at(body, "link"));
   const auto token = pasted(identity::text_at(std::get<json>(parsed), "token"));
   if (token.empty()) return render(invalid_field("token", "the text of a token is expected: visible characters of ASCII."), r);
   if (!s.people.asks()) return describe_session(s, nullptr);
@@ -132,6 +191,8 @@ action answer_session(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   if (const auto refused = check_csrf(r)) return render(*refused, r);
   if (r.verb == method::post) return sign_in(s, r);
+  if (const auto key = r.device ? s.device_key_in(r) : std::nullopt)
+    return r.verb == method::remove ? sign_out_device(s, r, key->id) : describe_device(s, r, key->id);
   if (r.verb == method::remove) return sign_out(s, r);
   const auto admitted = s.people.admit(r);
   const auto* const who = std::get_if<person_ptr>(&admitted);

@@ -14,14 +14,15 @@ void request::clear() {
   verb = method::get;
   version = 11;
   fetched.reset();
+  device.reset();
   missing_shards.reset();
   const auto clear_all = [](auto&... text) { (text.clear(), ...); };
   clear_all(target, body, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
             traceparent, tracestate, last_event_id, user_agent, x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port,
             x_forwarded_prefix, forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site,
-            crema_read, cookie, crema_page, prefer, all_headers);
+            crema_read, cookie, crema_page, prefer, guest_key, all_headers);
   host_count = 0;
-  has_left = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
+  has_left = has_guest_key = has_idempotency_key = idempotency_key_repeats = has_transfer_encoding = false;
 }
 
 std::string_view take(std::string_view& rest, char separator) noexcept {

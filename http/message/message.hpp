@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,10 @@
 #include <crema/record.hpp>
 #include "base/telemetry/trace_context.hpp"
 #include "core/stored.hpp"
+
+namespace crema::identity {
+struct person;
+}
 
 namespace crema::http {
 
@@ -35,11 +40,12 @@ struct request {
   std::string if_match, if_none_match, idempotency_key, traceparent, tracestate, last_event_id, user_agent;
   std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix;
   std::string forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site, crema_read;
-  std::string cookie, crema_page, prefer;
+  std::string cookie, crema_page, prefer, guest_key;
   std::vector<http_header> all_headers;  ///< only of a request for a webhook
   unsigned host_count = 0;
   bool has_idempotency_key = false;
   bool idempotency_key_repeats = false;  ///< there are several; which one is meant cannot be told
+  bool has_guest_key = false;
   bool has_transfer_encoding = false;
 
   // What the session knows.
@@ -51,7 +57,9 @@ struct request {
   bool has_left = false;         ///< the peer, as of the end of an operation_plan
   trace_context trace;
   timestamp now;
-  std::int64_t ticks_ms = 0;  ///< of a clock that is never set, for what is counted by time
+  std::int64_t ticks_ms = 0;                       ///< of a clock that is never set, for what is counted by time
+  std::uint64_t network = 0;                       ///< only with a guest's key: a hash of the client's address, as client_at() has it
+  std::shared_ptr<const identity::person> device;  ///< whose session the request shows; null: none, or it does not count
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
   shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)

@@ -200,9 +200,10 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
                    {"tags", json::array()},
                    {"paths", json::object()},
                    {"components", openapi::components(settings)}};
+  if (!settings.tokens.keys_file.empty() || settings.devices)
+    document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
   if (own != nullptr) openapi::add_webhooks(document, system, *own);
   openapi::add_paths(document, paths, system, settings, times);
-  if (!settings.tokens.keys_file.empty()) document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
   if (times == time_form::rfc3339) openapi::ask_for_rfc3339(document);
   openapi::drop_unused(document);
   openapi::let_answers_grow(document);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include <crema/guest.hpp>
 #include "base/telemetry/history.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -272,6 +273,33 @@ void add_waiting(json& paths, const resource_declaration& r) {
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"], "200");
 }
 
+// To each operation that a grant of the role `anonymous` covers, where the node asks who sends a request.
+void add_guests(json& document, const resource_declaration& r) {
+  if (document["security"].empty()) return;
+  auto security = document["security"];
+  security.push_back({{"guest", json::array()}});
+  const auto add = [&](const std::string& path, const char* method) { document["paths"][path][method]["security"] = security; };
+  const auto all = "/" + r.collection, item = all + "/{id}";
+  for (const auto& g : r.grants) {
+    if (g.role != anonymous_role) continue;
+    document["components"]["securitySchemes"]["guest"] = described({{"type", "apiKey"}, {"in", "header"}, {"name", "Crema-Guest-Key"}},
+                                                                   "32 to 128 random hexadecimal digits that a guest chooses.");
+    const auto may = [&](std::string_view what) { return std::ranges::count(g.may, what) > 0; };
+    if (may("read"))
+      for (const auto& path : {item, item + "/events"}) add(path, "get");
+    if (may("read") && !g.own) {
+      add(all, "get");
+      for (const auto& f : r.finders) add(all + "/search/" + f.name, "get");
+    }
+    for (const auto& v : r.verbs) {
+      if (!may(name_of(v))) continue;
+      if (v.on == verb::action) add(item + "/" + v.action, "post");
+      for (const auto& [on, method] : verb_methods)
+        if (v.on == on) add(on == verb::create ? all : item, method);
+    }
+  }
+}
+
 operation webhook_operation(const std::string& service, bool is_post) {
   operation o{"webhooks", is_post ? "A webhook of " + service : "Where " + service + " sends a browser back to"};
   o.description = o.summary + ". The service defines what it sends; this is not for other clients.";
@@ -359,6 +387,16 @@ void add_events(json& document, const system_declaration& system, const server_s
     events["get"] = stream_operation(name, "The events of one of /" + name, 404);
     trace["get"] = conditional({name, "What led to what, of one of /" + name, tree, {404}});
   }
+  for (const auto& v : system.views) {
+    const auto& name = v.resource.collection;
+    const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref(v.resource.singular)}};
+    const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
+    const auto follow = query("follow", yes_or_no, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
+    auto& events = paths["/" + name + "/{id}/events"];
+    events["parameters"] = json::array({parameter_ref("id")});
+    events["get"] = operation{
+        name, "One of /" + name + ", again whenever it changes", ok("The row, on one line.", media), {404}, json::array({follow})};
+  }
 }
 
 void add_documents(json& document, const system_declaration& system) {
@@ -387,6 +425,9 @@ json session_schema() {
   return object({{"asks", described(yes_or_no, "Whether this node asks who somebody is. If not, there is nothing else.")}},
                 {{"signedIn", yes_or_no},
                  {"issuer", described(yes_or_no, "Whether /session/sign-in leads to the issuer of tokens.")},
+                 {"deviceRoles", described(list_of(text), "With security.devices: the roles that a manager can give to a device.")},
+                 {"tokens", described(yes_or_no, "With security.devices: whether tokens or API keys count, too.")},
+                 {"device", described(number, "The number of this browser in /devices.")},
                  {"name", text},
                  {"roles", list_of(text)},
                  {"own", described(own, "The fields that tell which rows are the person's own, with their values.")},
@@ -407,9 +448,12 @@ void add_session(json& document) {
       json::array({parameter("header", "Crema-Page", true, {{"const", "1"}},
                              "What a page of another origin cannot send. Each change that comes with the session's cookie needs it.")});
   const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
+  const auto link = open_object({{"link", described(text, "What follows # in the one-time link of a device.")}});
   add("/session", "get", "Who the browser is", session, {}, json::array());
-  add("/session", "post", "To sign in with a token", session, {401, 403, 415, 422}, from_page, body_of(as_json(token)));
-  add("/session", "delete", "To sign out", {{"204", answer("The token does not count here any more.")}}, {403}, from_page);
+  add("/session", "post", "To sign in with a token or a link", session, {401, 403, 409, 415, 422, 504}, from_page,
+      body_of(as_json({{"anyOf", json::array({token, link})}})));
+  add("/session", "delete", "To sign out", {{"204", answer("The token does not count here any more. A device is revoked.")}}, {403, 504},
+      from_page);
 
   json redirect = {{"302", answer("The browser goes on.")}};
   redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "To where.");
@@ -425,7 +469,7 @@ operation managing(operation o, const server_settings& settings) {
   o.tag = "management";
   o.problems.insert(o.problems.end(), {401, 403});
   o.security = json::array({{{"bearer", json::array()}}});
-  if (!settings.tokens.keys_file.empty()) o.security.push_back({{"cookie", json::array()}});
+  if (!settings.tokens.keys_file.empty() || settings.devices) o.security.push_back({{"cookie", json::array()}});
   if (settings.management_token.empty()) o.security.push_back(json::object());
   return o;
 }
@@ -557,6 +601,9 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
     }
   for (const auto& v : system.views) add_collection(document, v.resource, "A view: read only.", times);
   add_events(document, system, settings);
+  for (const auto& c : system.contexts)
+    if (c.resource) add_guests(document, *c.resource);
+  for (const auto& v : system.views) add_guests(document, v.resource);
   add_documents(document, system);
   add_session(document);
   add_operations(document, rows, settings);

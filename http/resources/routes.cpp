@@ -89,10 +89,8 @@ void route_table::add(collection_ref ref, const resource_declaration& declared, 
   const std::string base = "/" + declared.collection;
   e.collection_route = add_template(base);
   e.item_route = add_template(base + "/{id}");
-  if (context != nullptr) {
-    e.events_route = add_template(base + "/{id}/events");
-    e.trace_route = add_template(base + "/{id}/trace");
-  }
+  e.events_route = add_template(base + "/{id}/events");
+  if (context != nullptr) e.trace_route = add_template(base + "/{id}/trace");
   for (const auto& v : declared.verbs)
     if (v.on == verb::action) e.actions.push_back({&v, add_template(base + "/{id}/" + v.action)});
   e.search_route = add_template(base + "/search");

@@ -253,7 +253,7 @@ def test_the_history_of_one_aggregate(told):
     drink = [json.loads(line)["eventType"] for line in told.get("/drinks/1/events", headers=NDJSON).text.splitlines()]
     assert drink == ["DrinkOrdered", "Receipted"]
     assert told.get("/orders/99999999/events").status_code == 404
-    assert told.get("/mypages/1/events").status_code == 404
+    assert told.get("/mypages/99999999/events").status_code == 404
 
 
 def test_the_history_of_one_aggregate_as_live_updates(told):

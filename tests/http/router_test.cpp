@@ -212,7 +212,7 @@ TEST_CASE("router: methods, and what a resource does not take") {
 TEST_CASE("router: paths that are not there") {
   setup s;
   for (const auto* path : {"/nothing", "/cups/x", "/cups/1", "/cups/0", "/cups/1/2", "/cups/search/nope", "/profile/nope", "/actuator",
-                           "/actuator/env", "/isHealthy", "/makeZombie", "/problems/nope", "/mycups/1/events"})
+                           "/actuator/env", "/isHealthy", "/makeZombie", "/problems/nope", "/mycups/99/events"})
     CHECK(s.run(method::get, path).status == 404);
   CHECK(s.run(method::get, "/cups/%zz").status == 400);
 }

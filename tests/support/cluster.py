@@ -93,7 +93,7 @@ class Cluster:
     def status(node):
         """None where it does not answer."""
         try:
-            answer = requests.get(node.base + "/actuator/cluster", timeout=2)
+            answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=2)
             return answer.json() if answer.status_code == 200 else None
         except requests.RequestException:
             return None

@@ -203,7 +203,8 @@ class Stream implements Source {
       const batch = readLines(waiting.splice(0));
       const last = batch.events.at(-1);
       const before = history ? `${history}-` : ""; // a node may not know it while shard 0 is down
-      this.tell(last ? { batch, place: `${before}${last.offset + 1}` } : { heartbeat: true });
+      const place = last?.offset === undefined ? this.place : `${before}${last.offset + 1}`; // a view's row has none
+      this.tell(last ? { batch, place } : { heartbeat: true });
     };
     try {
       for await (const lines of linesOf(answer)) {

@@ -689,6 +689,10 @@ export type components = {
         session: {
             /** @description Whether this node asks who somebody is. If not, there is nothing else. */
             asks: boolean;
+            /** @description The number of this browser in /devices. */
+            device?: number;
+            /** @description With security.devices: the roles that a manager can give to a device. */
+            deviceRoles?: string[];
             /** @description Whether /session/sign-in leads to the issuer of tokens. */
             issuer?: boolean;
             name?: string;
@@ -698,6 +702,8 @@ export type components = {
             };
             roles?: string[];
             signedIn?: boolean;
+            /** @description With security.devices: whether tokens or API keys count, too. */
+            tokens?: boolean;
             /**
              * Format: date-time
              * @description When the token ends. Left out: never.

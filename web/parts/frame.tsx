@@ -65,7 +65,8 @@ function Choices({ children }: { children?: ComponentChildren }) {
   return (
     <div class="row choices">
       {now?.signedIn && <span>{now.name}</span>}
-      {now?.signedIn && (
+      {/* A device would need a new link after one wrong tap. */}
+      {now?.signedIn && !now.device && (
         <Act kind="quiet" onAct={signOut}>
           {say("signOut")}
         </Act>

@@ -1,9 +1,10 @@
-// Shown where the node asks who one is, and nobody is signed in: by the OpenID provider, or with a token.
+// Shown where the node asks who one is, and nobody is signed in: by a one-time link, by the OpenID provider, or with a token.
 
 import { Problem } from "../core/node";
 import { place } from "../core/router";
 import { session, signInNeeded, signInWithToken } from "../core/session";
 import { prefix, programName } from "../core/site";
+import { say as sayOfDevices } from "../devices/texts";
 import { Form, type Values } from "../parts/form";
 import { say } from "./texts";
 import "./sign_in.css";
@@ -20,7 +21,27 @@ async function signIn({ token }: Values): Promise<void> {
   }
 }
 
+function HowToJoin() {
+  return (
+    <>
+      <p>{sayOfDevices("askForLink")}</p>
+      <details>
+        <summary class="link">{sayOfDevices("isOwner")}</summary>
+        <p>{sayOfDevices("firstLink")}</p>
+        <pre class="command">--set security.ownerLink=true</pre>
+      </details>
+    </>
+  );
+}
+
 export function SignIn() {
+  if (signInNeeded.value?.tokens === false)
+    return (
+      <div class="sign-in card">
+        <h1>{sayOfDevices("notSignedIn")}</h1>
+        <HowToJoin />
+      </div>
+    );
   const { path, query: asked } = place.value; // this page again, once he has signed in
   const query = new URLSearchParams(asked);
   const wasRefused = query.get("signIn") === "refused";
@@ -42,6 +63,7 @@ export function SignIn() {
           {say("signInAt")}
         </a>
       )}
+      {signInNeeded.value?.deviceRoles && <HowToJoin />}
       {hasIssuer && <h2>{say("orToken")}</h2>}
       <Form
         fields={[{ name: "token", label: say("token"), kind: "text", required: true, hint: say("tokenHint") }]}

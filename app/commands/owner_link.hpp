@@ -1,0 +1,15 @@
+// How the first manager gets in where security.devices is set: by a one-time link that the node prints when it starts.
+#pragma once
+
+#include <string>
+#include <thread>
+
+#include "core/ports/front_door.hpp"
+
+namespace crema::commands {
+
+/// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device.
+/// The link goes to standard output only, never to a log file. The door outlives the thread.
+std::jthread start_printing_owner_link(front_door& door, std::string base_url, bool always);
+
+}  // namespace crema::commands

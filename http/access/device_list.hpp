@@ -1,0 +1,43 @@
+// Checks the sessions of devices against their aggregates (devices/device.hpp). Nothing is cached: docs/adr/0108. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/ports/query_port.hpp"
+#include "http/identity/person.hpp"
+
+namespace crema::http {
+
+/// A link has it as "ID.KEY", and the token of a session as "device.ID.KEY".
+struct device_key {
+  static constexpr std::string_view token_prefix = "device.";
+
+  std::uint64_t id = 0;
+  std::string digest;
+
+  static std::optional<device_key> of_link(std::string_view text);
+  static std::optional<device_key> of_token(std::string_view text);
+};
+
+class device_list {
+ public:
+  using person_ptr = std::shared_ptr<const identity::person>;  ///< null: no device has this session
+
+  /// The door outlives it. Throws std::invalid_argument if its system declares no devices.
+  explicit device_list(query_port& door);
+
+  collection_ref rows() const noexcept { return rows_; }
+  /// As far as this node knows. Blocks and throws as query_port::get does.
+  person_ptr get(const device_key& key) const { return person_of(key, door_.get(rows_, key.id)); }
+  person_ptr person_of(const device_key& key, const std::optional<stored_row>& row) const;
+
+ private:
+  query_port& door_;
+  collection_ref rows_;
+};
+
+}  // namespace crema::http
