@@ -109,9 +109,19 @@ void note_paid(checkout_step& d, const provider_statement& told) {
     d.record<checkout_paid_late>(payment_id{told.payment_id}, session_id{told.session_id});
 }
 
+// A refund that the checkout has not asked for may replace one whose failure it has not heard of. Taken as a further refund, it would make
+// the amount due twice. Only the whole list tells which it is.
+bool may_replace_another(const checkout& s, const std::vector<refund_entry>& changes) {
+  refund_ledger after = s;
+  for (const auto& changed : changes) after.put(changed);
+  return s.committed() > 0 && after.refunds.size() > s.refunds.size() && after.committed() > s.refund_due;
+}
+
 void note_refunds(checkout_step& d, const provider_statement& told) {
   const auto refunded_before = d.s.refunded;
   const auto changes = d.s.changes_by(told, d.g.now);
+  const bool is_excerpt = told.coverage != refund_coverage::all && (told.source == by::webhook || told.source == by::list);
+  if (is_excerpt && may_replace_another(d.s, changes)) return d.call<fetch_refunds>(by::audit);
   for (const auto& changed : changes) {
     if (changed.status == refund_status::succeeded)
       d.record<refund_succeeded>(refund{changed});

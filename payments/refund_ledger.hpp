@@ -22,7 +22,8 @@ struct refund_ledger {
 
   /// Adds the refund, or replaces its entry.
   void put(const refund_entry& changed);
-  /// The entries that the statement adds or moves forward. An old or repeated statement changes none.
+  /// The entries that the statement adds or moves forward. An old or repeated statement changes none. Of a whole list, failures come
+  /// first, so that a refund and its replacement never count together.
   std::vector<refund_entry> changes_by(const provider_statement& told, timestamp now) const;
 
   static field_list fields() { return {field<&refund_ledger::refunds>("refunds").items(0, refunds_max)}; }

@@ -257,6 +257,19 @@ TEST_CASE("checkout: a refund that fails after it succeeded stays due until a ma
   CHECK(c.s.refund_state == refund_summary::succeeded);
 }
 
+TEST_CASE("checkout: given a restore that lost a refund's failure and its retry, then the amount is not due again") {
+  auto c = paid_one();
+  c.refund(300);
+  c.hear(from::refund, refund_status::succeeded);
+  auto first = c.s.refunds.at(0);
+  const refund_entry second{"lost", "re_2", 300, refund_status::succeeded};
+  CHECK(c.hear(c.about_refund(from::list, second, second.status, "re_2")) == "fetch_refunds");
+  first.status = GENERATE(refund_status::failed, refund_status::succeeded);
+  c.hear_all_refunds(from::audit, {second, first});
+  CHECK(c.s.refund_due == (first.status == refund_status::failed ? 300 : 600));
+  CHECK(c.tell(retry_refund{}) == "refused");
+}
+
 TEST_CASE("checkout: an unknown refund is neither failed nor repeated while the provider may still make it") {
   auto c = paid_one();
   c.refund({});
