@@ -130,7 +130,10 @@ void note_refunds(checkout_step& d, const provider_statement& told) {
     else
       d.record<refund_unsettled>(refund{changed});
   }
-  if (refunded_before < d.s.price.amount && d.s.refunded >= d.s.price.amount) d.record<checkout_refunded>();
+  if (refunded_before < d.s.price.amount && d.s.refunded >= d.s.price.amount)
+    d.record<checkout_refunded>();
+  else if (refunded_before < d.s.refunded && d.s.refund_state == refund_summary::succeeded)
+    d.record<checkout_partly_refunded>();
 
   // A refund may have been refused because the provider has one that the checkout does not know of.
   const bool was_refused = told.source == by::refund && !changes.empty() && changes.front().status == refund_status::failed;
@@ -278,6 +281,12 @@ result<outcome> decide(const checkout& s, const refund_checkout& c, const given&
     return rejection::conflict("This checkout has " + std::to_string(s.refunds.size()) + " refunds; only all that is left can follow.");
   checkout_step d(s, g);
   refund_up_to(d, s.refund_due + wanted.amount, refund_cause::request);
+  return std::move(d.decided);
+}
+
+result<outcome> decide(const checkout& s, const refund_checkout_up_to& c, const given& g) {
+  checkout_step d(s, g);
+  if (is_paid(s)) refund_up_to(d, std::min(c.refund_due, s.price.amount), refund_cause::request);
   return std::move(d.decided);
 }
 

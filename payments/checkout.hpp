@@ -123,6 +123,7 @@ result<outcome> decide(const checkout&, const follow_hint&, const given&);
 result<outcome> decide(const checkout&, const note_statement&, const given&);
 result<outcome> decide(const checkout&, const audit_checkout&, const given&);
 result<outcome> decide(const checkout&, const refund_checkout&, const given&);
+result<outcome> decide(const checkout&, const refund_checkout_up_to&, const given&);
 result<outcome> decide(const checkout&, const retry_refund&, const given&);
 result<outcome> decide(const checkout&, const waive_refund&, const given&);
 

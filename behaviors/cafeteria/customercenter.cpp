@@ -12,7 +12,7 @@ void move_on(rows<mypage>& all, const drink_facts& e, mypage_status progress) {
   });
 }
 
-void begin_row(rows<mypage>& all, const order_facts& e, const event_meta& m, mypage_status first) {
+void begin_row(rows<mypage>& all, const auto& e, const event_meta& m, mypage_status first) {
   all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{first}, progress{mypage_status::ordered}, payment_url{}, refund{}));
 }
 
@@ -51,6 +51,19 @@ void apply(rows<mypage>& all, const order_closed& e, const event_meta& m) {
 
 void apply(rows<mypage>& all, const refund_changed& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) { row.refund = e.refund; });
+}
+
+void apply(rows<mypage>& all, const unpaid_order_amended& e, const event_meta& m) { begin_row(all, e, m, mypage_status::awaiting_payment); }
+
+void apply(rows<mypage>& all, const return_facts& e, const event_meta& m) {
+  all.update(m.id, [&](mypage& row) { row = compose<mypage>(row, e); });
+}
+
+void apply(rows<mypage>& all, const receipt_attached& e, const event_meta& m) {
+  all.update(m.id, [&](mypage& row) {
+    row = compose<mypage>(row, e);
+    row.attach(e.issued);
+  });
 }
 
 void apply(rows<mypage>& all, const receipted& e, const event_meta&) { move_on(all, e, mypage_status::receipted); }

@@ -1,4 +1,4 @@
-// What people look at: the customer's page, the barista's list and the ledger of sales; and what the customer is told.
+// What people look at: the customer's page, the barista's list and the ledger of sales.
 //
 // Each view is built from the event stream in its order, and never sees a chain that failed: an order's own event comes before
 // anything of its drink. Rows of mypage and orderinfo carry the order's number, those of the ledger are appended.
@@ -33,7 +33,8 @@ struct progress {
   static field_list fields() { return {field<&progress::progress>("progress").hide()}; }
 };
 
-struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress, payment_url, refund> {};
+struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, progress, payment_url, refund,
+                    order_details, or_default<receipts>> {};
 
 void apply(rows<mypage>&, const ordered&, const event_meta&);
 void apply(rows<mypage>&, const order_canceled&, const event_meta&);
@@ -42,6 +43,9 @@ void apply(rows<mypage>&, const payment_requested&, const event_meta&);
 void apply(rows<mypage>&, const payment_page_ready&, const event_meta&);
 void apply(rows<mypage>&, const order_closed&, const event_meta&);
 void apply(rows<mypage>&, const refund_changed&, const event_meta&);
+void apply(rows<mypage>&, const unpaid_order_amended&, const event_meta&);
+void apply(rows<mypage>&, const return_facts&, const event_meta&);
+void apply(rows<mypage>&, const receipt_attached&, const event_meta&);
 void apply(rows<mypage>&, const receipted&, const event_meta&);
 void apply(rows<mypage>&, const made&, const event_meta&);
 void apply(rows<mypage>&, const put_back&, const event_meta&);
@@ -59,7 +63,7 @@ inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";
 struct entered_amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {field<&entered_amt::amt>("amt")
+    return {amount<&entered_amt::amt>("amt")
                 .must()
                 .at_least(-amt_max)
                 .at_most(amt_max)
@@ -71,7 +75,7 @@ struct entered_amt {
 struct running_sum {
   std::int64_t sum_amt = 0;
   static field_list fields() {
-    return {field<&running_sum::sum_amt>("sumAmt").means("The sum of this phone number and month after this row.")};
+    return {amount<&running_sum::sum_amt>("sumAmt").means("The sum of this phone number and month after this row.")};
   }
 };
 

@@ -1,11 +1,25 @@
 #include "drink.hpp"
 
+#include "wording.hpp"
+
 namespace crema::cafeteria {
 
 namespace {
 
 rejection not_allowed(const drink& s, const std::string& wanted, const std::string& advice) {
   return rejection::conflict("This drink is " + std::string(literal_of(s.status)) + " and cannot become " + wanted + ". " + advice);
+}
+
+bool is_made(const drink& s) { return s.status == drink_status::made || s.status == drink_status::handed_over; }
+
+std::optional<rejection> check_unmade(const drink& s, const wording& say, const given& g) {
+  if (!g.exists)
+    return say.conflict({}, "This order has not reached the board yet. Please try again.",
+                        "주문이 아직 제조 화면에 도착하지 않았습니다. 다시 시도해 주세요.");
+  if (is_made(s))
+    return say.conflict({}, "This order is made already. A manager can refund it.", "이미 만든 주문입니다. 관리자가 환불할 수 있습니다.");
+  if (s.status == drink_status::drink_canceled) return say.conflict({}, "This order is canceled.", "취소된 주문입니다.");
+  return std::nullopt;
 }
 
 }  // namespace
@@ -79,6 +93,32 @@ result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
     case drink_status::drink_canceled: break;
   }
   return nothing();
+}
+
+result<outcome> decide(const drink& s, const amend_drink& c, const given& g) {
+  if (auto why = check_unmade(s, {c.language}, g)) return std::move(*why);
+  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(0) + 1});
+}
+
+result<outcome> decide(const drink& s, const revert_amendment& c, const given&) {
+  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(1) - 1});
+}
+
+result<outcome> decide(const drink& s, const void_drink& c, const given& g) {
+  if (auto why = check_unmade(s, {c.language}, g)) return std::move(*why);
+  return record_event<drink_canceled>(s, status{drink_status::drink_canceled}, was_known{true},
+                                      was_started{s.status == drink_status::receipted});
+}
+
+result<outcome> decide(const drink& s, const revert_void&, const given&) {
+  if (s.status != drink_status::drink_canceled) return nothing();
+  return record_event<drink_ordered>(s, status{s.was_started ? drink_status::receipted : drink_status::payment_approved});
+}
+
+result<outcome> decide(const drink& s, const confirm_made& c, const given&) {
+  if (is_made(s)) return nothing().answering<made>(s);
+  return wording{c.language}.conflict({}, "This order is not made yet. Change or void it instead.",
+                                      "아직 만들지 않은 주문입니다. 변경하거나 취소해 주세요.");
 }
 
 }  // namespace crema::cafeteria

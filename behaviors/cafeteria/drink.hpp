@@ -4,7 +4,7 @@
 #pragma once
 
 #include <crema/decider.hpp>
-#include "fields.hpp"
+#include "line.hpp"
 
 namespace crema::cafeteria {
 
@@ -17,36 +17,61 @@ struct was_known {
   static field_list fields() { return {field<&was_known::was_known>("wasKnown").hide()}; }
 };
 
+/// For revert_void.
+struct was_started {
+  bool was_started = false;
+  static field_list fields() { return {field<&was_started::was_started>("wasStarted").hide()}; }
+};
+
+struct amendments {
+  std::optional<std::int64_t> amendments{};
+  static field_list fields() {
+    return {field<&amendments::amendments>("amendments").omitted_if_null().means("How often staff have changed it.")};
+  }
+};
+
 using drink_facts = facts<order_id, phone_number, product_name, qty, create_time, status<drink_status>>;
 
-struct drink_ordered : event<"DrinkOrdered", drink_facts, hidden<contact>> {};
-struct receipted : event<"Receipted", drink_facts, hidden<contact>> {};
-struct made : event<"Made", drink_facts, hidden<contact>> {};
+struct drink_ordered : event<"DrinkOrdered", drink_facts, hidden<contact>, or_default<ticket>> {};
+struct receipted : event<"Receipted", drink_facts, hidden<contact>, or_default<ticket>> {};
+struct made : event<"Made", drink_facts, hidden<contact>, or_default<ticket>> {};
 /// It was started by mistake, and waits to be started again.
-struct put_back : event<"PutBack", drink_facts, hidden<contact>> {};
+struct put_back : event<"PutBack", drink_facts, hidden<contact>, or_default<ticket>> {};
 /// The customer has it.
-struct handed_over : event<"HandedOver", drink_facts, hidden<contact>> {};
-struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known> {};
+struct handed_over : event<"HandedOver", drink_facts, hidden<contact>, or_default<ticket>> {};
+struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known, or_default<ticket>, or_default<was_started>> {};
+struct drink_amended : event<"DrinkAmended", drink_facts, ticket, amendments> {};
 /// The drink stays as it is; the order must take its cancel back.
-struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>> {};
+struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>, or_default<ticket>> {};
 
 // state. Its cancel_attempt is the last one that was answered with cancel_failed.
 
-struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>> {};
+struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>, or_default<facts<ticket, was_started, amendments>>> {};
 
-struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty, hidden<contact>> {};
+struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty, hidden<contact>, or_default<ticket>> {};
 struct receipt_drink : command<"receipt_drink"> {};
 struct finish_drink : command<"finish_drink"> {};
 struct put_back_drink : command<"put_back_drink"> {};
 struct hand_over_drink : command<"hand_over_drink"> {};
 /// The customer canceled the order. Carries the order, so that the cancel can come before the drink itself.
-struct cancel_drink : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt> {};
+struct cancel_drink : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt, or_default<ticket>> {};
+// What the order asks for staff, and the undos.
+struct amend_drink : command<"amend_drink", product_name, qty, lines, note, language> {};
+struct revert_amendment : command<"revert_amendment", product_name, qty, lines, note> {};
+struct void_drink : command<"void_drink", language> {};
+struct revert_void : command<"revert_void"> {};
+struct confirm_made : command<"confirm_made", language> {};
 
-result<outcome> decide(const drink&, const make_drink&, const given&);       // nothing → drink_ordered
-result<outcome> decide(const drink&, const receipt_drink&, const given&);    // PaymentApproved → receipted
-result<outcome> decide(const drink&, const finish_drink&, const given&);     // Receipted → made
-result<outcome> decide(const drink&, const put_back_drink&, const given&);   // Receipted → put_back
-result<outcome> decide(const drink&, const hand_over_drink&, const given&);  // Made → handed_over
-result<outcome> decide(const drink&, const cancel_drink&, const given&);     // PaymentApproved → drink_canceled; begun → cancel_failed
+result<outcome> decide(const drink&, const make_drink&, const given&);        // nothing → drink_ordered
+result<outcome> decide(const drink&, const receipt_drink&, const given&);     // PaymentApproved → receipted
+result<outcome> decide(const drink&, const finish_drink&, const given&);      // Receipted → made
+result<outcome> decide(const drink&, const put_back_drink&, const given&);    // Receipted → put_back
+result<outcome> decide(const drink&, const hand_over_drink&, const given&);   // Made → handed_over
+result<outcome> decide(const drink&, const cancel_drink&, const given&);      // PaymentApproved → drink_canceled; begun → cancel_failed
+result<outcome> decide(const drink&, const amend_drink&, const given&);       // not made → drink_amended
+result<outcome> decide(const drink&, const revert_amendment&, const given&);  // → drink_amended
+result<outcome> decide(const drink&, const void_drink&, const given&);        // not made → drink_canceled
+result<outcome> decide(const drink&, const revert_void&, const given&);       // DrinkCanceled → drink_ordered
+result<outcome> decide(const drink&, const confirm_made&, const given&);      // made → answers made
 
 }  // namespace crema::cafeteria

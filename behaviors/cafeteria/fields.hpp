@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include <crema/record.hpp>
@@ -11,6 +12,28 @@ namespace crema::cafeteria {
 
 inline constexpr std::int64_t qty_max = 1'000'000;
 inline constexpr std::int64_t amt_max = 1'000'000'000'000;
+inline constexpr std::size_t name_length_max = 100;
+
+/// A field in minor units of the shop's currency.
+template <auto Member>
+field_spec amount(std::string_view name) {
+  return field<Member>(name).in_minor_units();
+}
+
+template <auto Member>
+field_spec tax_rate_field() {
+  return field<Member>("taxRate").at_least(0).at_most(100).omitted_if_null().such_as("10");
+}
+
+template <auto Member>
+field_spec phone_field() {
+  return field<Member>("phoneNumber")
+      .length(1, 32)
+      .is_a(text_format::phone_number)
+      .is_personal()
+      .means("Whose order it is, and whom to tell about it. Any usual spelling is taken.")
+      .such_as("\"01012345678\"");
+}
 
 struct order_id {
   std::int64_t order_id = 0;
@@ -19,23 +42,17 @@ struct order_id {
   }
 };
 
+/// Empty in the order of a guest, or of a customer at the counter.
 struct phone_number {
   std::string phone_number{};
-  static field_list fields() {
-    return {field<&phone_number::phone_number>("phoneNumber")
-                .must()
-                .length(1, 32)
-                .is_a(text_format::phone_number)
-                .is_personal()
-                .means("Whose order it is, and whom to tell about it. Any usual spelling is taken.")
-                .such_as("\"01012345678\"")};
-  }
+  static field_list fields() { return {phone_field<&phone_number::phone_number>().must()}; }
 };
 
 struct product_name {
   std::string product_name{};
   static field_list fields() {
-    return {field<&product_name::product_name>("productName").must().length(1, 100).means("What to drink.").such_as("\"coffee\"")};
+    return {
+        field<&product_name::product_name>("productName").must().length(1, name_length_max).means("What to drink.").such_as("\"coffee\"")};
   }
 };
 
@@ -47,7 +64,7 @@ struct qty {
 struct amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {field<&amt::amt>("amt").must().at_least(0).at_most(amt_max).means("What the whole order costs.").such_as("1000")};
+    return {amount<&amt::amt>("amt").must().at_least(0).at_most(amt_max).means("What the whole order costs.").such_as("1000")};
   }
 };
 
@@ -70,6 +87,11 @@ struct day_of_month {
 
 enum class spoken : std::uint8_t { en, ko };
 constexpr auto texts(spoken) { return one_of("en", "ko"); }
+
+struct language {
+  spoken language{};
+  static field_list fields() { return {field<&language::language>("language").means("Of a refusal. English where it is left out.")}; }
+};
 
 /// How the customer wants to be told about this order.
 struct contact {
@@ -96,6 +118,60 @@ struct create_time {
 struct cancel_attempt {
   std::int64_t cancel_attempt = 0;
   static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }
+};
+
+struct note {
+  std::optional<std::string> note{};
+  static field_list fields() {
+    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().means("For the barista.")};
+  }
+};
+
+struct reason {
+  std::string reason{};
+  static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).means("It is printed on the receipt.")}; }
+};
+
+/// Counter: it is still to be paid there. Terminal: by card, on the shop's own. Other: an order of the original form without a provider.
+enum class payment_method : std::uint8_t { cash, terminal, provider, counter, other };
+constexpr auto texts(payment_method) { return one_of("Cash", "Terminal", "Provider", "Counter", "Other"); }
+
+/// How an order with lines is paid.
+struct tender {
+  std::optional<payment_method> method{};
+  std::optional<std::int64_t> cash_received{};
+  static field_list fields() {
+    return {
+        field<&tender::method>("paymentMethod").omitted_if_null(),
+        amount<&tender::cash_received>("cashReceived").at_least(0).at_most(amt_max).omitted_if_null().means("Before change was given.")};
+  }
+
+  bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
+};
+
+/// The till gives it to a paid order.
+struct pickup {
+  std::optional<std::int64_t> pickup_number{};
+  std::optional<calendar_date> day{};
+  static field_list fields() {
+    return {field<&pickup::pickup_number>("pickupNumber").omitted_if_null().means("It begins at 1 on each business day."),
+            field<&pickup::day>("day").omitted_if_null().means("The business day of the sale.")};
+  }
+};
+
+/// For messages, as it was when the order was placed.
+struct shop_label {
+  std::string shop_name{}, currency{};
+  static field_list fields() {
+    return {field<&shop_label::shop_name>("shopName").hide(), field<&shop_label::currency>("shopCurrency").hide()};
+  }
+};
+
+struct difference {
+  std::int64_t difference = 0;
+  static field_list fields() {
+    return {amount<&difference::difference>("difference").means("What the customer pays more. Negative: gets back.")};
+  }
 };
 
 }  // namespace crema::cafeteria

@@ -10,7 +10,7 @@ namespace crema::cafeteria {
 struct price {
   std::int64_t price = 0;
   static field_list fields() {
-    return {field<&price::price>("price")
+    return {amount<&price::price>("price")
                 .must()
                 .at_least(0)
                 .at_most(amt_max)
@@ -29,33 +29,62 @@ struct off_menu {
   static field_list fields() { return {field<&off_menu::off_menu>("offMenu").hide()}; }
 };
 
-/// What is left out stays as it is.
+struct product_details {
+  std::optional<std::string> category{};
+  std::optional<std::int64_t> position{}, picture_id{};
+  std::optional<decimal> tax_rate{};
+  std::optional<std::vector<option>> options{};
+  static field_list fields() {
+    using d = product_details;
+    return {
+        field<&d::category>("category").length(0, 50).omitted_if_null().means("Empty: none."),
+        field<&d::position>("position").at_least(-1'000'000).at_most(1'000'000).omitted_if_null().means("The menu shows the lowest first."),
+        field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().means("In /pictures. 0: none."),
+        tax_rate_field<&d::tax_rate>().means("In percent, included in the price. The default is the shop's."),
+        field<&d::options>("options").items(0, options_max).omitted_if_null()};
+  }
+  friend bool operator==(const product_details&, const product_details&) = default;
+};
+
 struct product_changes {
   std::optional<std::int64_t> price{};
   std::optional<bool> sold_out{};
+  std::optional<std::string> product_name{};
   static field_list fields() {
-    return {field<&product_changes::price>("price").at_least(0).at_most(amt_max).may_be_left_out(),
-            field<&product_changes::sold_out>("soldOut").may_be_left_out()};
+    return {amount<&product_changes::price>("price").at_least(0).at_most(amt_max), field<&product_changes::sold_out>("soldOut"),
+            field<&product_changes::product_name>("productName").length(1, name_length_max)};
   }
 };
 
 using product_facts = facts<product_name, price, sold_out>;
 
-struct product_added : event<"ProductAdded", product_facts> {};
-struct product_changed : event<"ProductChanged", product_facts> {};
+struct product_added : event<"ProductAdded", product_facts, product_details> {};
+struct product_changed : event<"ProductChanged", product_facts, product_details> {};
 struct product_removed : event<"ProductRemoved", product_facts, off_menu> {};
 
-struct product : state<"product", product_facts, off_menu> {};
+struct product : state<"product", product_facts, off_menu, product_details> {};
 
 inline bool archived(const product& s) { return s.off_menu; }
 
-struct add_product : command<"add_product", product_facts> {};
-struct change_product : command<"change_product", product_changes> {};
+struct add_product : command<"add_product", product_facts, product_details> {};
+/// What is left out stays as it is.
+struct change_product : command<"change_product", product_changes, product_details> {
+  static field_list fields() {
+    auto all = parts::fields();
+    for (auto& f : all) f.omittable = true;
+    return all;
+  }
+};
+struct set_availability : command<"set_availability", sold_out> {};
 struct remove_product : command<"remove_product"> {};
 
-result<outcome> decide(const product&, const add_product&, const given&);     // a new name → product_added
-result<outcome> decide(const product&, const change_product&, const given&);  // → product_changed
-result<outcome> decide(const product&, const remove_product&, const given&);  // → product_removed, and archived
+result<outcome> decide(const product&, const add_product&, const given&);       // a new name → product_added
+result<outcome> decide(const product&, const change_product&, const given&);    // → product_changed
+result<outcome> decide(const product&, const set_availability&, const given&);  // → product_changed
+result<outcome> decide(const product&, const remove_product&, const given&);    // → product_removed, and archived
+
+/// Null: no product has this name. Two managers may add one name at the same moment; then the product with the lower number counts.
+const reference_row* on_menu(const std::string& name, const given&);
 
 /// Why the menu does not allow this order. Nothing: it does, or there is none.
 std::optional<rejection> check_against_menu(const place_order&, const given&);

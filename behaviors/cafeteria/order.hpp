@@ -1,13 +1,16 @@
 // The order: what a customer asked for. It is Ordered only once it is paid; its cancel is a saga that may fail later.
 //
 // Without a payment provider, the request that places it also pays it. With one, it is AwaitingPayment until its checkout has ended.
+// placing.cpp has the rules for a new order, and counter.hpp what staff do to it.
 //
 // Pure; called by the order's entity, one message at a time.
 #pragma once
 
 #include <crema/decider.hpp>
+#include <crema/guest.hpp>
 #include <crema/payments/fields.hpp>
-#include "fields.hpp"
+#include "basket.hpp"
+#include "receipt.hpp"
 
 namespace crema::cafeteria {
 
@@ -29,28 +32,75 @@ constexpr auto texts(refund_state) { return one_of("Pending", "Refunded", "Faile
 
 struct refund {
   std::optional<refund_state> refund{};
-  static field_list fields() { return {field<&refund::refund>("refund").omitted_if_null().means("Of all that was paid at the provider.")}; }
+  static field_list fields() {
+    return {field<&refund::refund>("refund").omitted_if_null().means("Of what is due back from the provider.")};
+  }
+};
+
+struct refunded {
+  std::optional<std::int64_t> refunded{};
+  static field_list fields() {
+    return {amount<&refunded::refunded>("refunded").omitted_if_null().means("Of amt, by refunds or a cancel.")};
+  }
+};
+
+struct returned {
+  line_list returned{};
+  static field_list fields() { return {field<&returned::returned>("returned").items(0, lines_max).means("As negative lines.")}; }
+};
+
+struct was_unpaid {
+  bool was_unpaid = false;
+  static field_list fields() { return {field<&was_unpaid::was_unpaid>("wasUnpaid").hide()}; }
+};
+
+struct till_progress {
+  std::uint32_t receipts_due = 0;      ///< that the till was told to issue
+  bool is_repaid_by_provider = false;  ///< wholly, and not at the order's request
+  static field_list fields() {
+    return {field<&till_progress::receipts_due>("receiptsDue").hide(),
+            field<&till_progress::is_repaid_by_provider>("isRepaidByProvider").hide()};
+  }
 };
 
 // events. Each carries the order as it then is: the event feed shows it whole.
 
 using order_facts = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
+/// What only an order with lines has.
+using order_details = or_default<facts<ticket, tender, refunded, guest_digest>>;
+using return_facts = facts<order_facts, order_details, returned, difference>;
 
-struct ordered : event<"Ordered", order_facts, hidden<contact>> {};
-struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>> {};
+struct ordered : event<"Ordered", order_facts, hidden<contact>, order_details, or_default<was_unpaid>> {};
+struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>, order_details> {};
 struct order_cancel_reverted : event<"OrderCancelReverted", order_facts> {};
-struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>> {};
+struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>, order_details> {};
 struct payment_page_ready : event<"PaymentPageReady", order_facts, hidden<payment_url>> {};
 /// It ended while it waited for its payment, so it has no payment, drink or sale.
-struct order_closed : event<"OrderClosed", order_facts, hidden<contact>> {};
-struct refund_changed : event<"RefundChanged", order_facts, refund, hidden<contact>> {};
+struct order_closed : event<"OrderClosed", order_facts, hidden<contact>, order_details> {};
+struct refund_changed : event<"RefundChanged", order_facts, refund, hidden<contact>, order_details> {};
+// Of orders with lines only.
+struct receipt_attached : event<"ReceiptAttached", order_facts, hidden<contact>, order_details, issued_receipt, order_count> {};
+struct unpaid_order_amended : event<"UnpaidOrderAmended", order_facts, order_details> {};
+/// All former lines are returned, and the present ones are sold.
+struct order_amended : event<"OrderAmended", return_facts, reason> {};
+struct order_refunded : event<"OrderRefunded", return_facts, reason> {};
+/// The drink is canceled, so the cancel can no longer fail.
+struct cancel_completed : event<"CancelCompleted", return_facts, reason> {};
+struct repaid_by_provider : event<"RepaidByProvider"> {};
 
-struct order : state<"order", order_facts, cancel_attempt, hidden<contact>, payment_url, refund> {};
+struct order : state<"order", order_facts, cancel_attempt, hidden<contact>, payment_url, refund, order_details, or_default<receipts>,
+                     or_default<till_progress>> {};
 
-inline void evolve(order& s, const ordered& e) { s = compose<order>(s, e, payment_url{}); }
-inline void evolve(order& s, const order_closed& e) { s = compose<order>(s, e, payment_url{}); }
+void evolve(order&, const ordered&);
+void evolve(order&, const order_closed&);
+void evolve(order&, const receipt_attached&);
+void evolve(order&, const order_amended&);
+void evolve(order&, const order_refunded&);
+void evolve(order&, const cancel_completed&);
+void evolve(order&, const repaid_by_provider&);
 
-inline bool lacks_payment_page(const order& s) { return s.status == order_status::awaiting_payment && !s.payment_url; }
+/// Whether it lacks its payment page or a receipt.
+bool is_pending(const order&);
 
 struct place_order : command<"place_order", phone_number, product_name, qty, amt, contact> {};
 struct cancel_order : command<"cancel_order"> {};
@@ -62,6 +112,10 @@ struct close_order : command<"close_order", status<payments::checkout_status>> {
 /// All of its money has gone back, by a manager or at the provider.
 struct cancel_refunded_order : command<"cancel_refunded_order"> {};
 struct note_refund : command<"note_refund", refund> {};
+struct note_partial_refund : command<"note_partial_refund"> {};
+// What the till and the drink report.
+struct attach_receipt : command<"attach_receipt", issued_receipt, order_count> {};
+struct complete_cancel : command<"complete_cancel"> {};
 
 result<outcome> decide(const order&, const place_order&, const given&);    // nothing → ordered, or with a provider payment_requested
 result<outcome> decide(const order&, const cancel_order&, const given&);   // Ordered → order_canceled; AwaitingPayment → order_closed
@@ -71,5 +125,21 @@ result<outcome> decide(const order&, const confirm_order&, const given&);       
 result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const note_refund&, const given&);            // does not stand → refund_changed
 result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_canceled
+result<outcome> decide(const order&, const note_partial_refund&, const given&);    // has lines → refund_changed
+result<outcome> decide(const order&, const attach_receipt&, const given&);         // → receipt_attached
+result<outcome> decide(const order&, const complete_cancel&, const given&);        // has units left → cancel_completed
+
+// What the order's rules share.
+
+inline constexpr char unpaid_timer[] = "unpaid";
+
+/// Whether it has a line that is not wholly refunded.
+bool has_units_left(const lines&);
+/// `after` has these lines marked as refunded.
+return_facts return_of(const order& after, const line_list& taken_back);
+return_facts return_of_rest(order);
+std::optional<rejection> check_cash(const tender&, std::int64_t due, const wording&);
+/// Asks approve_payment, with its undo.
+asking<true, false> ask_payment(const order&, const given&, bool is_at_provider = false);
 
 }  // namespace crema::cafeteria

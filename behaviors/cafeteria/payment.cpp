@@ -28,4 +28,10 @@ result<outcome> decide(const payment& s, const cancel_payment&, const given& g) 
   return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled}, voided{false});
 }
 
+// A cancel that has overtaken it has taken back all that the payment had.
+result<outcome> decide(const payment& s, const adjust_payment& c, const given& g) {
+  if (!g.exists || s.status == payment_status::payment_canceled || c.difference == 0) return nothing();
+  return record_event<payment_adjusted>(s, c, amt{s.amt + c.difference}, adjustment{s.adjustment.value_or(0) + c.difference});
+}
+
 }  // namespace crema::cafeteria

@@ -17,27 +17,45 @@ struct has_checkout {
   static field_list fields() { return {field<&has_checkout::has_checkout>("hasCheckout").hide()}; }
 };
 
+/// The order has lines. Its drink and its place in the report come from the till.
+struct has_receipt {
+  bool has_receipt = false;
+  static field_list fields() { return {field<&has_receipt::has_receipt>("hasReceipt").hide()}; }
+};
+
+struct adjustment {
+  std::optional<std::int64_t> adjustment{};
+  static field_list fields() {
+    return {amount<&adjustment::adjustment>("adjustment").omitted_if_null().means("By how much refunds and amendments have changed amt.")};
+  }
+};
+
+using payment_details = or_default<facts<has_receipt, adjustment>>;
 using payment_facts = facts<order_id, phone_number, product_name, qty, amt, yyyymm, create_time, status<payment_status>>;
 
-struct payment_approved : event<"PaymentApproved", payment_facts, day_of_month, hidden<contact>, has_checkout> {};
-struct payment_canceled : event<"PaymentCanceled", payment_facts, voided, day_of_month, has_checkout> {};
+struct payment_approved : event<"PaymentApproved", payment_facts, day_of_month, hidden<contact>, has_checkout, payment_details> {};
+struct payment_canceled : event<"PaymentCanceled", payment_facts, voided, day_of_month, has_checkout, payment_details> {};
+struct payment_adjusted : event<"PaymentAdjusted", payment_facts, has_checkout, adjustment, difference> {};
 
 // state. What is hidden is for the ledger, and for the sale from which a cancel takes the amount.
 
 struct payment : state<"payment", order_id, phone_number, amt, create_time, status<payment_status>, hidden<product_name>, hidden<qty>,
-                       hidden<yyyymm>, voided, day_of_month, has_checkout> {};
+                       hidden<yyyymm>, voided, day_of_month, has_checkout, payment_details> {};
 
 // A voided payment may be approved afresh: an order that was never recorded may leave its number to the next one.
 inline void evolve(payment& s, const payment_approved& e) { s = compose<payment>(e, voided{false}); }
 
-struct approve_payment : command<"approve_payment", order_id, phone_number, product_name, qty, amt, hidden<contact>, has_checkout> {};
+struct approve_payment
+    : command<"approve_payment", order_id, phone_number, product_name, qty, amt, hidden<contact>, has_checkout, payment_details> {};
 /// The order's chain failed after this payment stood: as if it had never been.
 struct void_payment : command<"void_payment", order_id> {};
 /// The customer's cancel went through: the payment stays to be seen, as canceled.
 struct cancel_payment : command<"cancel_payment", order_id> {};
+struct adjust_payment : command<"adjust_payment", difference> {};
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → asks count_sale → payment_approved
 result<outcome> decide(const payment&, const void_payment&, const given&);     // PaymentApproved → payment_canceled, and archived
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PaymentApproved → payment_canceled
+result<outcome> decide(const payment&, const adjust_payment&, const given&);   // PaymentApproved → payment_adjusted
 
 }  // namespace crema::cafeteria

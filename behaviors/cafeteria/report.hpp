@@ -1,10 +1,11 @@
 // What the days brought: one row for each day and product, in each shard. The declaration adds them up by month, day and product.
 //
-// A cancel counts on the day of its order, as the sale does. So the total of a month is the sum of all its sales.
+// An order with lines counts by its receipts, so a closed day never changes. The cancel of one without counts on the day of its order.
 #pragma once
 
 #include <crema/declaration.hpp>
 #include "payment.hpp"
+#include "till.hpp"
 
 namespace crema::cafeteria {
 
@@ -16,16 +17,18 @@ struct takings {
   std::optional<calendar_date> day{};
   std::optional<std::string> product_name{};
 
-  std::int64_t orders = 0, qty = 0, sum_amt = 0, cancels = 0;
+  std::int64_t orders = 0, qty = 0, sum_amt = 0, cancels = 0, refunds = 0, tax = 0;
 
   static field_list fields() {
     return {field<&takings::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
             field<&takings::day>("day").means("Where the shop is."),
             field<&takings::product_name>("productName").length(1, 100),
-            field<&takings::orders>("orders").means("Paid, and not canceled."),
+            field<&takings::orders>("orders").means("Paid, less cancels. An order counts under the first product of its receipt."),
             field<&takings::qty>("qty").means("Drinks of these orders."),
-            field<&takings::sum_amt>("sumAmt").means("What they brought."),
-            field<&takings::cancels>("cancels").means("Orders that were paid back.")};
+            amount<&takings::sum_amt>("sumAmt").means("Sales less refunds."),
+            field<&takings::cancels>("cancels").means("Orders that were paid back."),
+            amount<&takings::refunds>("refunds").means("What was paid back."),
+            amount<&takings::tax>("tax").means("Included in sumAmt.")};
   }
 };
 
@@ -39,5 +42,12 @@ struct daily_sale : row<"dailySale", takings, row_number> {};
 
 void apply(rows<daily_sale>&, const payment_approved&, const event_meta&);
 void apply(rows<daily_sale>&, const payment_canceled&, const event_meta&);
+void apply(rows<daily_sale>&, const receipt_issued&, const event_meta&);
+
+struct receipt_row : row<"receipt", receipt> {};
+struct closed_day : row<"closedDay", day_totals, closing, open_orders> {};
+
+inline void apply(rows<receipt_row>& all, const receipt_issued& e, const event_meta&) { all.append(compose<receipt_row>(e.issued)); }
+inline void apply(rows<closed_day>& all, const day_closed& e, const event_meta&) { all.append(compose<closed_day>(e)); }
 
 }  // namespace crema::cafeteria

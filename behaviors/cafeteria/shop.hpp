@@ -8,9 +8,33 @@
 
 namespace crema::cafeteria {
 
+/// Nothing, unless it is from "00:00" to "23:59".
+std::optional<std::string> as_time_of_day(std::string_view sent);
+
+template <auto Member>
+field_spec time_of_day_field(std::string_view name) {
+  return field<Member>(name).kept_as(as_time_of_day, "be a time such as \"08:30\"", "^([01][0-9]|2[0-3]):[0-5][0-9]$").such_as("\"08:30\"");
+}
+
+enum class day_of_week : std::uint8_t { monday, tuesday, wednesday, thursday, friday, saturday, sunday };
+constexpr auto texts(day_of_week) { return one_of("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"); }
+
+struct opening_period {
+  day_of_week weekday{};
+  std::string opens{}, closes{};
+  static field_list fields() {
+    return {field<&opening_period::weekday>("weekday").must(), time_of_day_field<&opening_period::opens>("opens").must(),
+            time_of_day_field<&opening_period::closes>("closes").must().means("If it is not after 'opens', it is on the next day.")};
+  }
+};
+
 struct shop_facts {
   std::optional<std::string> time_zone{}, currency{};
   bool asks_for_email = false;
+  std::optional<std::string> name{}, address{}, tax_id{}, day_ends_at{};
+  std::optional<decimal> tax_rate{};
+  std::optional<std::int64_t> cash_float{};
+  std::optional<std::vector<opening_period>> opening_hours{};
   static field_list fields() {
     return {field<&shop_facts::time_zone>("timeZone")
                 .length(1, 64)
@@ -22,7 +46,21 @@ struct shop_facts {
                 .is_a(text_format::currency)
                 .means("Of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
                 .such_as("\"KRW\""),
-            field<&shop_facts::asks_for_email>("asksForEmail").means("Whether the shop's page has a field for an e-mail address.")};
+            field<&shop_facts::asks_for_email>("asksForEmail").means("Whether the shop's page has a field for an e-mail address."),
+            field<&shop_facts::name>("name")
+                .length(1, name_length_max)
+                .omitted_if_null()
+                .means("With a name, the shop takes guests' orders, and gives every order a receipt."),
+            field<&shop_facts::address>("address").length(0, 200).omitted_if_null(),
+            field<&shop_facts::tax_id>("taxId").length(0, 40).omitted_if_null().means("The business registration number, for receipts."),
+            time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt").omitted_if_null().means("Until then, sales count on the day before."),
+            tax_rate_field<&shop_facts::tax_rate>().means("In percent, included in prices. The default is 0."),
+            amount<&shop_facts::cash_float>("cashFloat")
+                .at_least(0)
+                .at_most(amt_max)
+                .omitted_if_null()
+                .means("In the drawer when a day begins."),
+            field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().means("Left out: it is always open.")};
   }
 };
 
@@ -32,6 +70,15 @@ struct shop : state<"shop", shop_facts> {};
 struct set_up_shop : command<"set_up_shop", shop_facts> {};
 
 result<outcome> decide(const shop&, const set_up_shop&, const given&);  // → shop_set_up
+
+/// With its defaults while nobody has set it up.
+const shop_facts& shop_of(const given&);
+
+/// By its opening hours.
+bool is_open(const given&);
+
+/// The day on which a sale counts now, unless that day is closed.
+calendar_date business_day(const shop_facts&, const given&);
 
 /// Empty: neither the shop nor the settings name one.
 std::string currency_of_shop(const given&);

@@ -44,6 +44,9 @@ struct void_checkout : command<"void_checkout"> {};
 struct cancel_checkout : command<"cancel_checkout"> {};
 /// Refused if nothing is paid, or if the amount is more than is left.
 struct refund_checkout : command<"refund_checkout", refund_amount> {};
+/// For policies: refunds as much as is missing for this total, up to the price. Refunds that were made in other ways count. It is never
+/// refused.
+struct refund_checkout_up_to : command<"refund_checkout_up_to", refund_due> {};
 
 /// Asks open_checkout with its undo. `field` names the amount in a refusal: the field of the system's own request.
 result<outcome> ask_for_payment(const given& g, money amount, std::string what_is_bought, std::string field = "price");
@@ -70,6 +73,8 @@ struct refund_succeeded : event<"RefundSucceeded", refund> {};
 struct refund_failed : event<"RefundFailed", refund, reason> {};
 /// A manager has declared that the shop has returned in another way what failed refunds left due.
 struct refund_waived : event<"RefundWaived"> {};
+/// All that is due has been returned, and that is less than the price.
+struct checkout_partly_refunded : event<"CheckoutPartlyRefunded", refund_due> {};
 /// The whole price has been returned. If one of the refunds fails later and is retried, this is recorded again.
 struct checkout_refunded : event<"CheckoutRefunded", price> {};
 

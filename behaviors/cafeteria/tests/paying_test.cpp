@@ -116,12 +116,12 @@ TEST_CASE("paying: given a provider, when an order is placed, then it asks for a
 
 TEST_CASE("paying: an order is pending until it has its page, and shows the page only while it waits") {
   const auto requested = with_provider().followed_by(was_requested);
-  CHECK(lacks_payment_page(requested.state));
+  CHECK(is_pending(requested.state));
   requested.when(show_payment_page{"https://pay.example/1"}).then(was_ready);
-  CHECK_FALSE(lacks_payment_page(waiting().state));
+  CHECK_FALSE(is_pending(waiting().state));
   for (const auto& ended : {waiting().followed_by(was_ordered), waiting().followed_by(closed_as(order_status::expired))}) {
     CHECK_FALSE(ended.state.payment_url);
-    CHECK_FALSE(lacks_payment_page(ended.state));
+    CHECK_FALSE(is_pending(ended.state));
     ended.when(show_payment_page{"https://pay.example/2"}).then_nothing();
   }
 }

@@ -1,0 +1,48 @@
+// What staff do to an order that has lines: take its payment, amend it, void it, refund it.
+//
+// Until the drink is made, an order can be amended or voided; from then on, only refunded. The drink is asked, so the answer says whether
+// to hand money over. Pure; called by the order's entity, one message at a time.
+#pragma once
+
+#include "order.hpp"
+
+namespace crema::cafeteria {
+
+struct refund_item {
+  std::int64_t position = 0, qty = 0;
+  static field_list fields() {
+    return {field<&refund_item::position>("line").must().at_least(0).means("The position in the order's lines, from 0.").such_as("0"),
+            field<&refund_item::qty>("qty").must().at_least(1).such_as("1")};
+  }
+};
+
+struct refund_request {
+  std::string reason{};
+  std::optional<std::vector<refund_item>> items{};
+  std::int64_t already_refunded = 0;
+  static field_list fields() {
+    return {field<&refund_request::reason>("reason").must().length(1, 200).means("It is printed on the receipt.").such_as("\"Spilled\""),
+            field<&refund_request::items>("lines").items(1, lines_max).means("Left out: all that is left."),
+            amount<&refund_request::already_refunded>("alreadyRefunded")
+                .at_least(0)
+                .means("The order's 'refunded' as the sender has seen it. Of two refunds that are sent at once, it lets only one pass.")};
+  }
+};
+
+struct pay_order : command<"pay_order", tender, amt, language> {};
+struct amend_order : command<"amend_order", basket, language> {};
+struct void_order : command<"void_order", reason, language> {};
+struct refund_order : command<"refund_order", refund_request, language> {};
+
+// Whether the order's own state allows it. The drink may still refuse.
+bool can_be_paid(const order&);
+bool can_be_amended(const order&);
+bool can_be_voided(const order&);
+bool can_be_refunded(const order&);
+
+result<outcome> decide(const order&, const pay_order&, const given&);  // unpaid → asks approve_payment → ordered
+result<outcome> decide(const order&, const amend_order&, const given&);  // unpaid → unpaid_order_amended; asks amend_drink → order_amended
+result<outcome> decide(const order&, const void_order&, const given&);    // unpaid → order_closed; asks void_drink → order_canceled
+result<outcome> decide(const order&, const refund_order&, const given&);  // asks confirm_made → order_refunded
+
+}  // namespace crema::cafeteria

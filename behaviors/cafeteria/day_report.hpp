@@ -1,0 +1,65 @@
+// What a business day has brought: the totals of its receipts, and the orders that are still open.
+#pragma once
+
+#include "line.hpp"
+
+namespace crema::cafeteria {
+
+struct method_total {
+  payment_method method{};
+  std::int64_t sales = 0, refunds = 0, tax = 0;
+  static field_list fields() {
+    return {field<&method_total::method>("paymentMethod"), amount<&method_total::sales>("sales"), amount<&method_total::refunds>("refunds"),
+            amount<&method_total::tax>("tax")};
+  }
+};
+
+struct day_totals {
+  calendar_date day{};
+  std::string yyyymm{};
+  std::int64_t cash_float = 0, cash_expected = 0, sales = 0, refunds = 0, tax = 0, first_receipt = 0, last_receipt = 0;
+  std::vector<method_total> by_method{};
+  std::vector<tax_total> taxes{};
+  static field_list fields() {
+    return {field<&day_totals::day>("day"),
+            field<&day_totals::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
+            amount<&day_totals::sales>("sales"),
+            amount<&day_totals::refunds>("refunds").means("Given back on this day, whenever it was sold."),
+            amount<&day_totals::tax>("tax").means("Of sales less refunds."),
+            amount<&day_totals::cash_float>("cashFloat"),
+            amount<&day_totals::cash_expected>("cashExpected").means("The float, plus cash sales, less cash refunds."),
+            field<&day_totals::first_receipt>("firstReceipt").means("0: the day has none."),
+            field<&day_totals::last_receipt>("lastReceipt"),
+            field<&day_totals::by_method>("byMethod").items(0, texts(payment_method{}).size()),
+            field<&day_totals::taxes>("taxes").items(0, tax_rates_max)};
+  }
+};
+
+struct open_order : facts<order_id, product_name, amt, or_default<pickup>> {};
+
+inline constexpr std::size_t open_orders_max = 100;
+
+/// The newest, also of earlier days.
+struct open_orders {
+  std::vector<open_order> unpaid{}, unmade{};
+  std::int64_t unlisted = 0;
+  static field_list fields() {
+    return {field<&open_orders::unpaid>("unpaid").items(0, open_orders_max),
+            field<&open_orders::unmade>("unmade").items(0, open_orders_max),
+            field<&open_orders::unlisted>("unlisted").means("Older open orders, for which the lists had no room.")};
+  }
+};
+
+using day_report = facts<day_totals, open_orders>;
+
+struct closing {
+  timestamp closed_at{};
+  std::optional<std::int64_t> cash_counted{}, cash_difference{};
+  std::string note{};
+  static field_list fields() {
+    return {field<&closing::closed_at>("closedAt"), amount<&closing::cash_counted>("cashCounted").means("Null: nobody has counted."),
+            amount<&closing::cash_difference>("cashDifference").means("Negative: cash is missing."), field<&closing::note>("note")};
+  }
+};
+
+}  // namespace crema::cafeteria

@@ -1,0 +1,84 @@
+// A line of an order, with name, price and tax as they were when it was sold. Prices include tax.
+//
+// Tax is rounded once for each rate, half up, and then shared among lines and units by running totals. So lines add up to their rate, and
+// refunds to their line, in whatever portions they are made. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "fields.hpp"
+
+namespace crema::cafeteria {
+
+inline constexpr std::size_t lines_max = 30, options_max = 20, tax_rates_max = 1000;
+
+struct option {
+  std::string name{};
+  std::int64_t price = 0;
+  std::optional<std::string> group{};
+  static field_list fields() {
+    return {field<&option::name>("name").must().length(1, 30).such_as("\"iced\""),
+            amount<&option::price>("price").at_least(0).at_most(amt_max).means("What it adds to the price of one."),
+            field<&option::group>("group").length(1, 30).omitted_if_null().means("Options of one group exclude each other.")};
+  }
+  friend bool operator==(const option&, const option&) = default;
+};
+
+/// On the receipt of a refund, qty, amt and tax are negative.
+struct line {
+  std::int64_t product_id = 0;
+  std::string product_name{};
+  std::vector<option> options{};
+  std::int64_t qty = 0, unit_price = 0, amt = 0;
+  decimal tax_rate{};
+  std::int64_t tax = 0, refunded_qty = 0;
+  static field_list fields() {
+    return {field<&line::product_id>("productId").means("0: it was sold without a menu."),
+            field<&line::product_name>("productName"),
+            field<&line::options>("options").items(0, options_max),
+            field<&line::qty>("qty"),
+            amount<&line::unit_price>("unitPrice").means("With its options."),
+            amount<&line::amt>("amt"),
+            field<&line::tax_rate>("taxRate").means("In percent."),
+            amount<&line::tax>("tax").means("Included in amt."),
+            field<&line::refunded_qty>("refundedQty")};
+  }
+};
+using line_list = std::vector<line>;
+
+/// The total of one tax rate.
+struct tax_total {
+  decimal tax_rate{};
+  std::int64_t amt = 0, tax = 0;
+  static field_list fields() {
+    return {field<&tax_total::tax_rate>("taxRate"), amount<&tax_total::amt>("amt"), amount<&tax_total::tax>("tax")};
+  }
+};
+
+/// Absent where an order of the original form was placed in a shop without a name. Only orders with lines pass through the till.
+struct lines {
+  std::optional<line_list> lines{};
+  static field_list fields() { return {field<&lines::lines>("lines").items(0, lines_max).omitted_if_null()}; }
+};
+
+/// What the barista and the customer see of an order with lines.
+using ticket = facts<lines, note, pickup, shop_label>;
+
+std::int64_t total_of(const line_list&, std::int64_t line::*member = &line::amt);
+/// The original fields of an order with these lines: "Latte +2" stands for three lines.
+facts<product_name, qty, amt> summary_of(const line_list&);
+/// "Latte (iced, large) × 2".
+std::string to_text(const line&);
+
+/// Sets each line's tax from its amt and rate.
+line_list with_tax(line_list);
+/// Keeps `totals` in the order of their rates.
+void add_taxes(std::vector<tax_total>& totals, const line_list&);
+
+/// Marks so many more units of the line as refunded, and returns them as a negative line. That many must be left.
+line take_back(line& sold, std::int64_t units);
+/// The same for all that is left of all lines. Empty: nothing is.
+line_list take_back_rest(line_list& sold);
+
+}  // namespace crema::cafeteria
