@@ -10,7 +10,7 @@
 #include "core/stored.hpp"
 #include "tests/behaviors/records.hpp"
 
-namespace crema::cafeteria::till_test {
+namespace crema::cafeteria::shop_test {
 
 using namespace crema::testing;
 using Catch::Matchers::EndsWith;
@@ -98,7 +98,7 @@ TEST_CASE("report: a row has one product of one day, and a cancel counts on the 
   report.take(compose<payment_canceled>(paid("latte", 1, 900), voided{false}));
   REQUIRE(report.size() == 3);
   CHECK(answered(report.row(1)) ==
-        R"("yyyymm":"202102","day":"2021-02-01","productName":"latte","orders":1,"qty":2,"sumAmt":800,"cancels":1)");
+        R"("yyyymm":"202102","day":"2021-02-01","productName":"latte","orders":1,"qty":2,"sumAmt":800,"cancels":1,"refunds":900,"tax":0)");
   CHECK(report.row(3).day == calendar_date{20210225});  // paid before days were counted
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is n
       *sums_of({row(1, "tea", most), row(1, "latte", 1), row(2, "latte", 20), row(1, "latte", 300), row(2, "tea", 1)}, *by_product);
   REQUIRE(sums.size() == 2);
   CHECK(answered(as<daily_sale>(sums[0].row)) ==
-        R"("yyyymm":"202102","day":null,"productName":"latte","orders":3,"qty":6,"sumAmt":321,"cancels":0)");
+        R"("yyyymm":"202102","day":null,"productName":"latte","orders":3,"qty":6,"sumAmt":321,"cancels":0,"refunds":0,"tax":0)");
   CHECK(as<daily_sale>(sums[1].row).sum_amt == most);
 }
 
@@ -134,4 +134,4 @@ TEST_CASE("shop: given a currency, when it is left out, then that is refused") {
   history<shop>::of(shop_set_up{std::nullopt, "KRW"}).when(set_up_shop{"Asia/Seoul"}).then_rejected(rejection_kind::invalid, "currency");
 }
 
-}  // namespace crema::cafeteria::till_test
+}  // namespace crema::cafeteria::shop_test

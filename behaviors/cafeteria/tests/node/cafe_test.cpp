@@ -1,0 +1,284 @@
+// A café in Seoul on a whole node, by its HTTP API and in virtual time. It begins on Thursday, 2021-02-25, at 13:00 there.
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include <crema/testing/test_node.hpp>
+#include "behaviors/cafeteria/cafeteria.hpp"
+#include "behaviors/cafeteria/placing.hpp"
+#include "behaviors/cafeteria/report.hpp"
+#include "behaviors/cafeteria/sale.hpp"
+
+namespace crema::cafeteria::cafe_test {
+
+using namespace std::chrono_literals;
+using nlohmann::json;
+
+namespace {
+
+// Three iced lattes with 10 % tax, and milk without.
+const json usual = R"({"lines": [{"productId": 1, "qty": 3, "options": ["iced"]}, {"productId": 2, "qty": 1}], "amt": 17000,
+                       "paymentMethod": "Cash"})"_json;
+const json one_milk = R"({"lines": [{"productId": 2, "qty": 1}], "amt": 2000})"_json;
+const json one_latte_back = R"({"reason": "Spilled", "lines": [{"line": 0, "qty": 1}]})"_json;
+
+json with(json body, const json& changes) {
+  body.update(changes);
+  return body;
+}
+
+struct cafe {
+  testing::test_node node;
+
+  explicit cafe(const json& shop_changes = json::object(), system_settings settings = {}) : node(cafeteria(), {std::move(settings)}) {
+    post("/shops", with(R"({"name": "Dal", "taxId": "123-45-67890", "currency": "KRW", "timeZone": "Asia/Seoul", "taxRate": 10,
+                            "dayEndsAt": "04:00", "cashFloat": 50000})"_json,
+                        shop_changes));
+    post("/products", R"({"productName": "Latte", "price": 4500, "options": [{"name": "iced", "price": 500, "group": "heat"},
+                          {"name": "hot", "group": "heat"}]})"_json);
+    post("/products", R"({"productName": "Milk", "price": 2000, "taxRate": 0})"_json);
+  }
+
+  json send(const char* method, const std::string& path, const json& body = {}) {
+    const auto answer = node.request(method, path, body.is_null() ? "" : body.dump());
+    INFO(path << ": " << answer.body);
+    REQUIRE(answer.status < 300);
+    return answer.body.empty() ? json() : json::parse(answer.body);
+  }
+  json get(const std::string& path) { return send("GET", path); }
+  json post(const std::string& path, const json& body) { return send("POST", path, body); }
+  /// Returns the order's path.
+  std::string sell(const json& changes = json::object()) {
+    const std::string url = post("/orders", with(usual, changes))["_links"]["self"]["href"];
+    return url.substr(url.find("/orders/"));
+  }
+  void make(int number) {
+    for (const auto* next : {"Receipted", "Made"}) send("PATCH", "/drinks/" + std::to_string(number), {{"status", next}});
+  }
+  /// "409 amt". Checks that nothing is recorded.
+  std::string refusal(const std::string& path, const json& body, const char* method = "POST") {
+    const auto before = node.events().size();
+    const auto answer = node.request(method, path, body.dump());
+    CHECK(node.events().size() == before);
+    const auto problem = json::parse(answer.body);
+    detail = problem.value("detail", "");
+    return std::to_string(answer.status) + (problem.contains("field") ? " " + problem.value("field", "") : "");
+  }
+  /// One member of each receipt.
+  std::vector<std::int64_t> receipts(std::int64_t receipt::*member) const {
+    std::vector<std::int64_t> all;
+    for (const auto& [id, r] : node.rows<receipt_row>()) all.push_back(r.*member);
+    return all;
+  }
+
+  std::string detail;  ///< of the last refusal
+};
+
+using numbers = std::vector<std::int64_t>;
+
+place_basket milk_for_guest(std::int32_t network) {
+  return compose<place_basket>(place_basket{}, basket_items{{{2, 1}}}, amt{2000}, guest_digest{"digest"}, guest_network{network});
+}
+
+}  // namespace
+
+TEST_CASE("a sold basket has a receipt, a pickup number and a ticket, and keeps its lines when the menu changes") {
+  cafe c;
+  c.sell({{"note", "No straw"}, {"cashReceived", 20000}});
+  c.send("PATCH", "/products/1", R"({"productName": "Caffè latte", "price": 1, "taxRate": 20, "options": []})"_json);
+  const auto o = c.get("/orders/1");
+  CHECK(o["productName"] == "Latte +1");
+  CHECK(o["lines"][0] == R"({"productId": 1, "productName": "Latte", "options": [{"name": "iced", "price": 500, "group": "heat"}], "qty": 3,
+                             "unitPrice": 5000, "amt": 15000, "taxRate": 10, "tax": 1364, "refundedQty": 0})"_json);
+  CHECK(o["receipts"][0]["taxes"] == R"([{"taxRate": 0, "amt": 2000, "tax": 0}, {"taxRate": 10, "amt": 15000, "tax": 1364}])"_json);
+  CHECK(o["receipts"][0]["cashReceived"] == 20000);
+  for (const auto* member : {"lines", "note", "pickupNumber", "day"}) CHECK(c.get("/drinks/1")[member] == o.at(member));
+  CHECK(c.get("/mypages/1")["receipts"] == o["receipts"]);
+  CHECK(c.get("/tills/1")["cashExpected"] == 67000);
+  CHECK(c.node.notifications().empty());
+  c.node.verify();
+}
+
+TEST_CASE("a bad basket is refused in the customer's words") {
+  cafe c;
+  const auto ordering = [&](const char* changes) { return c.refusal("/orders", with(usual, json::parse(changes))); };
+  CHECK(ordering(R"({"lines": []})") == "422 lines");
+  CHECK(ordering(R"({"lines": [{"productId": 9, "qty": 1}]})") == "422 lines[0].productId");
+  CHECK(ordering(R"({"lines": [{"productId": 2, "qty": 1, "options": ["iced"]}]})") == "422 lines[0].options");
+  CHECK(ordering(R"({"lines": [{"productId": 1, "qty": 1, "options": ["iced", "hot"]}]})") == "422 lines[0].options");
+  CHECK(ordering(R"({"amt": 16999})") == "409 amt");
+  CHECK(ordering(R"({"cashReceived": 16999})") == "422 cashReceived");
+  CHECK(ordering(R"({"paymentMethod": "Provider"})") == "409 paymentMethod");
+  CHECK(ordering(R"({"lines": [{"productId": 1, "qty": 1, "unitPrice": 4000}]})") == "409 lines[0].unitPrice");
+  CHECK(c.detail == "The price of Latte has changed from 4,000 KRW to 4,500 KRW.");
+  c.post("/products/2/availability", {{"soldOut", true}});
+  CHECK(ordering(R"({"language": "ko"})") == "409 lines[1].productId");
+  CHECK(c.detail == "Milk: 품절입니다. 다른 메뉴를 골라 주세요.");
+}
+
+TEST_CASE("a bad menu or shop is refused") {
+  cafe c;
+  CHECK(c.refusal("/products/2", {{"productName", "Latte"}}, "PATCH") == "409 productName");
+  CHECK(c.refusal("/products/2", R"({"options": [{"name": "a"}, {"name": "a"}]})"_json, "PATCH") == "422 options");
+  CHECK(c.refusal("/products/2", {{"taxRate", 100.5}}, "PATCH") == "422 taxRate");
+  CHECK(c.refusal("/pictures", {{"dataUrl", "data:image/svg+xml;base64,AAAA"}}) == "422 dataUrl");
+  CHECK(c.refusal("/shops", {{"currency", "KRW"}}) == "422 name");
+  for (const auto* time : {"4:00", "24:00", "03:60", "12:01"})
+    CHECK(c.refusal("/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"dayEndsAt", time}}) == "422 dayEndsAt");
+}
+
+TEST_CASE("opening hours hold to the minute, also across the end of the week") {
+  cafe c(R"({"openingHours": [{"weekday": "Sunday", "opens": "13:01", "closes": "01:00"}]})"_json);
+  c.node.advance(72h);
+  CHECK(c.refusal("/orders", usual) == "409 ignoreOpeningHours");
+  CHECK(c.refusal("/orders", R"({"phoneNumber": "01012345678", "productName": "Milk", "qty": 1, "amt": 2000})"_json) == "409");
+  CHECK_FALSE(c.node.try_create(compose<place_basket>(milk_for_guest(1), ignores_opening_hours{true})));
+  c.sell({{"ignoreOpeningHours", true}});
+  c.node.advance(1min);
+  c.sell();
+  c.node.advance(11h + 58min);
+  c.sell();
+  c.node.advance(1min);
+  CHECK(c.refusal("/orders", usual) == "409 ignoreOpeningHours");
+}
+
+TEST_CASE("guests have a limited number of unpaid orders, and none reaches the board") {
+  cafe c(json::object(), {{"guests.unpaidMax", std::int64_t{3}}, {"guests.unpaidPerAddressMax", std::int64_t{2}}});
+  const auto orders = [&](std::int32_t network) { return c.node.try_create(milk_for_guest(network)).ok(); };
+  CHECK((orders(1) && orders(1) && !orders(1) && orders(2) && !orders(3)));
+  CHECK(c.get("/drinks")["page"]["totalElements"] == 0);
+  CHECK(c.refusal("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
+  c.post("/orders/1/pay", {{"paymentMethod", "Terminal"}, {"amt", 2000}});
+  CHECK((orders(1) && !orders(3)));
+  c.node.advance(15min);
+  CHECK(c.get("/orders/1")["status"] == "Ordered");
+  CHECK(c.get("/orders/2")["status"] == "Expired");
+  CHECK((orders(1) && orders(1)));
+  c.node.verify();
+}
+
+TEST_CASE("only staff can say that an order is paid") {
+  cafe c;
+  const auto in_cash = compose<place_basket>(milk_for_guest(1), tender{payment_method::cash});
+  CHECK(c.node.try_create(in_cash).why().field == "paymentMethod");
+  CHECK(c.node.try_create(compose<place_basket>(in_cash, guest_digest{}, sender{"[customer]"})).why().field == "paymentMethod");
+  CHECK(c.node.try_create(compose<place_basket>(milk_for_guest(1), optional_phone_number{"01012345678"})).why().field == "phoneNumber");
+  CHECK(c.node.try_create(compose<place_basket>(in_cash, guest_digest{}, sender{"[barista]"})));
+}
+
+TEST_CASE("until it is made, an order can be amended at its own prices, or voided") {
+  cafe c;
+  c.sell();
+  c.sell();
+  c.send("PATCH", "/products/2", {{"price", 9999}});
+  c.send("PATCH", "/drinks/1", {{"status", "Receipted"}});
+  c.post("/orders/1/amend", one_milk);
+  CHECK(c.get("/drinks/1")["lines"] == c.get("/orders/1")["lines"]);
+  CHECK(c.get("/tills/1")["unmade"][0]["amt"] == 2000);
+  CHECK(c.refusal("/orders/1/refund", {{"reason", "Early"}}) == "409");
+  CHECK(c.refusal("/orders/1", {{"status", "OrderCanceled"}}, "PATCH") == "409");
+  c.post("/orders/1/void", json::object());
+  CHECK(c.get("/drinks/1")["status"] == "DrinkCanceled");
+  c.make(2);
+  CHECK(c.refusal("/orders/2/amend", one_milk) == "409");
+  CHECK(c.refusal("/orders/2/void", json::object()) == "409");
+  CHECK(c.receipts(&receipt::amt) == numbers{17000, 17000, -17000, 2000, -2000});
+  CHECK(c.receipts(&receipt::pickup_number) == numbers{1, 2, 1, 1, 1});
+  c.node.verify();
+}
+
+TEST_CASE("an order with as many receipts as it can have can still be refunded") {
+  cafe c;
+  c.sell();
+  for (std::size_t n = 1; n < receipts_max / 2; ++n) c.post("/orders/1/amend", {{"lines", usual["lines"]}, {"amt", 17000}});
+  CHECK(c.refusal("/orders/1/amend", one_milk) == "409");
+  c.make(1);
+  CHECK(c.refusal("/orders/1/refund", one_latte_back) == "409");
+  c.post("/orders/1/refund", {{"reason", "Enough"}});
+  CHECK(c.get("/orders/1")["receipts"].size() == receipts_max);
+  c.node.verify();
+}
+
+TEST_CASE("refunds by line add up to the sale, and two that are sent at once count once") {
+  cafe c;
+  c.sell();
+  c.make(1);
+  CHECK(c.refusal("/orders/1/refund", json::object()) == "422 reason");
+  CHECK(c.refusal("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 2, "qty": 1}]})"_json) == "422 lines[0].line");
+  CHECK(c.refusal("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 0, "qty": 2}, {"line": 0, "qty": 2}]})"_json) ==
+        "422 lines[1].qty");
+  c.post("/orders/1/refund", one_latte_back);
+  CHECK(c.refusal("/orders/1/refund", one_latte_back) == "409 alreadyRefunded");
+  c.post("/orders/1/refund", with(one_latte_back, {{"alreadyRefunded", 5000}}));
+  c.post("/orders/1/refund", {{"reason", "Cold"}, {"alreadyRefunded", 10000}});
+  CHECK(c.refusal("/orders/1/refund", {{"reason", "Again"}, {"alreadyRefunded", 17000}}) == "409");
+  CHECK(c.receipts(&receipt::amt) == numbers{17000, -5000, -5000, -7000});
+  CHECK(c.receipts(&receipt::tax) == numbers{1364, -455, -454, -455});
+  c.node.verify();
+}
+
+TEST_CASE("a day ends after midnight, names its open orders, and never changes once it is closed") {
+  cafe c;
+  c.sell({{"phoneNumber", "01012345678"}});
+  c.make(1);
+  c.node.advance(12h);
+  c.sell({{"paymentMethod", "Terminal"}});
+  c.sell({{"paymentMethod", "Counter"}});
+  CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-26"}, {"cashCounted", 0}}) == "409 day");
+  c.post("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 66900}});
+  CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 67000}}) == "409 day");
+  const auto closed = c.get("/closedDays/1"), report = c.get("/dailySales/search/sumOfDayByProduct?day=2021-02-25");
+  CHECK(closed["byMethod"] == R"([{"paymentMethod": "Cash", "sales": 17000, "refunds": 0, "tax": 1364},
+                                  {"paymentMethod": "Terminal", "sales": 17000, "refunds": 0, "tax": 1364}])"_json);
+  CHECK(closed["cashDifference"] == -100);
+  CHECK(closed["unmade"] == R"([{"orderId": 2, "productName": "Latte +1", "amt": 17000, "pickupNumber": 2, "day": "2021-02-25"}])"_json);
+  CHECK(closed["unpaid"] == R"([{"orderId": 3, "productName": "Latte +1", "amt": 17000}])"_json);
+
+  const auto late = c.get(c.sell());
+  CHECK((late["day"] == "2021-02-26" && late["pickupNumber"] == 1));
+  c.node.advance(96h);
+  c.post("/orders/1/refund", one_latte_back);
+  CHECK(c.get("/closedDays/1") == closed);
+  CHECK(c.get("/dailySales/search/sumOfDayByProduct?day=2021-02-25") == report);
+  CHECK(c.get("/closedDays/2")["cashCounted"] == nullptr);
+  CHECK(c.get("/dailySales/search/sumOfDayByProduct?day=2021-03-01")[0]["refunds"] == 5000);
+  CHECK(c.get("/tills/1")["cashExpected"] == 45000);
+  CHECK(c.node.find<sale>("findByPhoneNumberAndYyyymm", {"01012345678", "202102"}).begin()->second.sum_amt == 12000);
+  c.node.verify();
+}
+
+TEST_CASE("the till counts the open orders that it has no room to name") {
+  cafe c;
+  for (std::size_t n = 0; n <= open_orders_max; ++n) c.sell();
+  CHECK(c.get("/tills/1")["unlisted"] == 1);
+  c.make(1);
+  CHECK(c.get("/tills/1")["unlisted"] == 0);
+}
+
+TEST_CASE("receipts have no gaps after refused orders, a stopped till and a crash") {
+  cafe c;
+  c.sell();
+  c.node.stop_context("sale");
+  CHECK(c.refusal("/orders", usual) == "503");
+  c.node.start_context("sale");
+  c.node.stop_context("till");
+  c.sell();
+  c.node.start_context("till");
+  c.node.crash_and_restart();
+  c.sell();
+  CHECK(c.receipts(&receipt::number) == numbers{1, 2, 3});
+  c.node.verify();
+}
+
+TEST_CASE("an order of the original form is one line, and its messages name shop, products and amount") {
+  cafe c;
+  c.post("/orders", R"({"phoneNumber": "01012345678", "productName": "Latte", "qty": 2, "amt": 9000})"_json);
+  c.make(1);
+  const auto told = c.node.notifications();
+  REQUIRE(told.size() == 3);
+  CHECK(told[0].text ==
+        "Your Order is Ordered\n\nDal\n123-45-67890\nPickup number 1\nReceipt 1, 2021-02-25 13:00\n\n"
+        "Latte × 2: 9,000 KRW\nTotal: 9,000 KRW\nIncluded tax 10%: 818 KRW");
+  CHECK(told[2].text == "Your Order is Made\nCome and Take it, Please!\n\nDal\nPickup number 1\nLatte × 2: 9,000 KRW\nTotal: 9,000 KRW");
+}
+
+}  // namespace crema::cafeteria::cafe_test
