@@ -5,20 +5,29 @@ import { type ComponentType, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { consolePages } from "./console/pages";
 import { applyPreferences } from "./core/preferences";
-import { go, place, startRouter } from "./core/router";
+import { place, startRouter } from "./core/router";
 import { awaitSession, identityOf, session, signInNeeded, watchSession } from "./core/session";
 import { systemName } from "./core/site";
 import { devicePages } from "./devices/pages";
 import { findPage, type Page, type PageProps, pagesOfSystem, type Storefront, useStorefront } from "./pages";
 import { Frame } from "./parts/frame";
-import { Empty, Loading } from "./parts/shown";
+import { Empty, Loading, Redirect } from "./parts/shown";
 import { say } from "./parts/texts";
 import { SignIn } from "./welcome/sign_in";
 import { say as sayWelcome } from "./welcome/texts";
 
 const welcome: Page = { path: "", title: () => sayWelcome("welcome"), load: () => import("./welcome/welcome") };
+// The way from a public page to the sign-in: like any other page it asks for one, and then it leads home.
+const signIn: Page = {
+  path: "sign-in",
+  title: () => sayWelcome("signInAt"),
+  load: async () => ({ default: () => <Redirect to="" /> }),
+  get unlisted() {
+    return !signInNeeded.value;
+  },
+};
 const menus = [
-  { title: systemName, pages: [welcome, ...pagesOfSystem, ...devicePages] },
+  { title: systemName, pages: [welcome, ...pagesOfSystem, ...devicePages, signIn] },
   { title: say("console"), pages: consolePages },
 ];
 const pages = menus.flatMap(menu => menu.pages);
@@ -49,11 +58,6 @@ function Present({ page, rest, brand }: { page: Page; rest: string; brand: strin
   return loaded?.page === page ? <loaded.Draw key={rest} rest={rest} /> : <Loading />;
 }
 
-function Redirect({ to }: { to: string }) {
-  useEffect(() => go(to, { replace: true }), [to]);
-  return <Loading />;
-}
-
 const isOfConsole = (page: Page | undefined) => page !== undefined && consolePages.includes(page);
 
 function frameOf(page: Page | undefined, hasStorefront: boolean) {
@@ -82,10 +86,10 @@ function Site({ found, storefront }: { found: ReturnType<typeof findPage>; store
 
 function App() {
   const found = findPage(pages, place.value.path);
-  const loaded = useStorefront();
+  // The console does not depend on the system's data: operators need it most when those are unavailable.
+  const loaded = useStorefront(session.value !== undefined && !isOfConsole(found?.page));
   const storefront = loaded === "loading" ? undefined : loaded;
-  // The console never waits for the system's data: operators need it most when those are unavailable.
-  const isLoading = !session.value || (loaded === "loading" && !isOfConsole(found?.page));
+  const isLoading = !session.value || loaded === "loading";
   const home = found?.page === welcome ? storefront?.home : undefined;
   if (isLoading || home) return <main class="none">{home ? <Redirect to={home} /> : <Loading />}</main>;
   return <Site found={found} storefront={storefront} />;

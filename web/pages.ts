@@ -34,8 +34,8 @@ export interface Storefront {
 /** What behaviors/SYSTEM/pages/pages.ts exports. */
 export interface SystemPages {
   readonly pages: readonly Page[];
-  /** A hook. Undefined: there is no storefront. */
-  readonly useStorefront?: () => Storefront | "loading" | undefined;
+  /** A hook. It reads nothing unless `isNeeded`. Undefined: there is no storefront. */
+  readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
 }
 
 /** Those of behaviors/SYSTEM/pages/. A system without any has the console's Data page. */

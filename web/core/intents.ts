@@ -28,6 +28,8 @@ export interface Command {
 
 interface Intent extends Command {
   readonly key: string;
+  /** The command came with its key, so resume() leaves it to the page. */
+  readonly isResumedByPage: boolean;
   readonly since: number;
   /** Of all tries so far. An intent that is done is not kept. */
   readonly outcome: Exclude<Outcome, "done">;
@@ -80,6 +82,7 @@ function intentOf(command: Command): Intent {
   const intent = alive.find(isSame) ?? {
     ...command,
     key: command.key ?? newKey(),
+    isResumedByPage: command.key !== undefined,
     since: Date.now(),
     outcome: "not-done",
   };
@@ -162,8 +165,10 @@ export function resume(carry: (command: Command) => Promise<unknown>): readonly 
   const found = interrupted;
   interrupted = [];
   keep(intents.map(intent => (found.includes(intent) ? { ...intent, outcome: "unknown" } : intent)));
-  return found.map(async intent => {
-    if (intent.isSecret) throw endsAs("interrupted");
-    return isAlive(intent) ? carry(intent) : Promise.reject(endsAs("given-up"));
-  });
+  return found
+    .filter(intent => !intent.isResumedByPage)
+    .map(async intent => {
+      if (intent.isSecret) throw endsAs("interrupted");
+      return isAlive(intent) ? carry(intent) : Promise.reject(endsAs("given-up"));
+    });
 }

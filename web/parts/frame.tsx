@@ -101,6 +101,14 @@ interface NavigationProps {
 function useMenuButton() {
   const [isOpen, setOpen] = useState(false);
   useEffect(() => setOpen(false), [place.value]);
+  useEffect(() => {
+    if (!isOpen) return;
+    const end = new AbortController();
+    const { signal } = end;
+    addEventListener("keydown", ({ key }) => key === "Escape" && setOpen(false), { signal });
+    document.querySelector("main")?.addEventListener("click", () => setOpen(false), { signal });
+    return () => end.abort();
+  }, [isOpen]);
   const button = {
     class: "quiet menu",
     "aria-expanded": isOpen,
@@ -192,7 +200,7 @@ export function Frame({ kind, children, ...navigation }: Props) {
         <OutOfDate hasPage={navigation.menus.length > 0} />
         {children}
       </main>
-      <Notices />
+      <Notices hasPage={navigation.menus.length > 0} />
     </>
   );
 }

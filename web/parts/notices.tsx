@@ -6,7 +6,6 @@ import { doneLate, waiting } from "../core/intents";
 import { Problem, resumeChanges } from "../core/node";
 import { language } from "../core/preferences";
 import type { Outcome } from "../core/problem";
-import { session } from "../core/session";
 import { refusedInKorean, say } from "./texts";
 
 // What came of an intent whose end nobody knows (core/intents.ts).
@@ -78,10 +77,11 @@ export function notifyFailure(why: unknown): void {
   notify(text, outcome);
 }
 
-export function Notices() {
+/** `hasPage`: the reader is signed in, or need not be. */
+export function Notices({ hasPage }: { hasPage: boolean }) {
   return (
     <div class="notices" role="status" aria-live="polite">
-      <Unanswered />
+      <Unanswered hasPage={hasPage} />
       {notices.value.map(({ id, text, outcome }) => (
         <p key={id} class={`notice ${outcome}`}>
           {text}
@@ -95,12 +95,10 @@ export function Notices() {
 }
 
 /** Tells of changes that no answer has come for yet, and how they ended. */
-function Unanswered() {
-  const now = session.value;
-  const isKnown = now !== undefined && (!now.asks || now.signedIn === true);
+function Unanswered({ hasPage }: { hasPage: boolean }) {
   useEffect(() => {
-    if (isKnown) for (const change of resumeChanges()) change.catch(notifyFailure);
-  }, [isKnown]);
+    if (hasPage) for (const change of resumeChanges()) change.catch(notifyFailure);
+  }, [hasPage]);
   const done = doneLate.value;
   useEffect(() => {
     if (done > 0) notify(say("doneLate"));

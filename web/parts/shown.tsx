@@ -2,8 +2,10 @@
 
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { useEffect } from "preact/hooks";
 import type { Loaded } from "../core/live";
 import { managementToken, type Problem } from "../core/node";
+import { go } from "../core/router";
 import { session } from "../core/session";
 import { type Field, Form, type Values } from "./form";
 import { reasonOf } from "./notices";
@@ -49,6 +51,12 @@ export function Loading() {
       {say("loading")}
     </p>
   );
+}
+
+/** Shows another page in place of this one. */
+export function Redirect({ to }: { to: string }) {
+  useEffect(() => go(to, { replace: true }), [to]);
+  return <Loading />;
 }
 
 interface Props<T> {

@@ -13,7 +13,8 @@ export function Badge({ tone = "plain", children }: { tone?: Tone; children: str
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-const now = signal(new Date());
+/** The time, in steps of ten seconds. */
+export const now = signal(new Date());
 const go = () => {
   if (!document.hidden) now.value = new Date();
 };

@@ -8,10 +8,9 @@ import { Quantity } from "../../../web/parts/quantity";
 import { type Basket, type Correction, countOf, type Product, QTY_MAX, withOption, withQty } from "./basket";
 import { say } from "./basket_texts";
 import { money, publicPath } from "./in_shop";
-import { Cup } from "./menu";
 import "./basket.css";
 
-/** It is loaded when it comes near the screen. Without a picture: a drawn cup. */
+/** It is loaded when it comes near the screen. Without a picture: the first letters of its name. */
 export function Picture({ product: { pictureId, productName } }: { product: Product }) {
   const box = useRef<HTMLSpanElement>(null);
   const [isNear, setNear] = useState(false);
@@ -25,9 +24,9 @@ export function Picture({ product: { pictureId, productName } }: { product: Prod
   const path = pictureId && isNear ? publicPath(`/pictures/${pictureId}`) : undefined;
   const { data } = useLoaded<{ dataUrl: string }>(path, { isConstant: true })[0].value;
   return (
-    <span class="product-picture" ref={box}>
+    <span class={pictureId ? "product-picture has-picture" : "product-picture"} ref={box}>
       {data && <img src={data.dataUrl} alt="" />}
-      {!pictureId && <Cup product={productName} size={64} />}
+      {!pictureId && <span aria-hidden="true" data-letters={[...productName].slice(0, 2).join("")} />}
     </span>
   );
 }
@@ -67,6 +66,17 @@ function Tile({ product, basket, onChoose, isDisabled }: MenuProps & { product: 
 export function MenuGrid(props: MenuProps) {
   const categories = [...grouped(props.menu, ({ category }) => category || say("otherProducts"))];
   const root = useRef<HTMLDivElement>(null);
+  const [current, setCurrent] = useState(0);
+  useEffect(() => {
+    const follow = () => {
+      const sections = [...(root.current?.querySelectorAll("section") ?? [])];
+      const isAtEnd = scrollY > 0 && scrollY + innerHeight >= document.documentElement.scrollHeight - 1;
+      const begun = sections.filter(one => isAtEnd || one.getBoundingClientRect().top < innerHeight / 3);
+      setCurrent(Math.max(0, begun.length - 1));
+    };
+    addEventListener("scroll", follow, true);
+    return () => removeEventListener("scroll", follow, true);
+  }, []);
   const show = (index: number) => root.current?.querySelectorAll("section")[index]?.scrollIntoView();
   return (
     <div class="menu-grid" ref={root}>
@@ -74,7 +84,7 @@ export function MenuGrid(props: MenuProps) {
         <ul class="category-tabs" aria-label={say("categories")}>
           {categories.map(([name], index) => (
             <li key={name}>
-              <button type="button" onClick={() => show(index)}>
+              <button type="button" aria-current={index === current} onClick={() => show(index)}>
                 {name}
               </button>
             </li>

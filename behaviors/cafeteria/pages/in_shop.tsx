@@ -7,7 +7,7 @@ import { newKey } from "../../../web/core/intents";
 import { anyEventOf, LOADING, type Loaded, useLoaded } from "../../../web/core/live";
 import { asGuest, partialAnswersOf, read } from "../../../web/core/node";
 import { type Numbered, rowsOf } from "../../../web/core/rows";
-import { hasRole, session, signInNeeded } from "../../../web/core/session";
+import { hasRole, signInNeeded } from "../../../web/core/session";
 import { nodeCurrency, shopZone } from "../../../web/core/site";
 import type { PageProps, Storefront } from "../../../web/pages";
 import { Shown } from "../../../web/parts/shown";
@@ -65,12 +65,12 @@ function homePage(): string {
 let reading: ReturnType<typeof useLoaded<true>> = [signal<Loaded<true>>(LOADING), () => undefined];
 
 /** Keeps `setUp` current for all pages. The application calls it before it draws any of them. */
-export function useStorefront(): Storefront | "loading" | undefined {
-  reading = useLoaded(session.value && "/shops", {
+export function useStorefront(isNeeded: boolean): Storefront | "loading" | undefined {
+  reading = useLoaded(isNeeded ? "/shops" : undefined, {
     read: (path, end) => readSetUp(publicPath(path), end),
     ...(!signInNeeded.value && hasRole("manager", "barista") && { after: anyEventOf("shop") }),
   });
-  if (reading[0].value.loading) return "loading";
+  if (isNeeded && reading[0].value.loading) return "loading";
   const name = setUp.value?.name;
   return name ? { name, home: homePage() } : undefined;
 }

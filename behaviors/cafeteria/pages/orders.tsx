@@ -4,18 +4,20 @@ import { useState } from "preact/hooks";
 import type { NodeEvent } from "../../../web/core/events";
 import { useEvents } from "../../../web/core/live";
 import { request } from "../../../web/core/node";
+import { href } from "../../../web/core/router";
 import type { Numbered } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
 import { Act } from "../../../web/parts/act";
 import { type Rows, useOwnRows } from "../../../web/parts/lists";
 import { type Step, stepsCanceled, stepsTo, Way } from "../../../web/parts/way";
-import { money } from "./in_shop";
+import { isCafe, money } from "./in_shop";
 import { Cup, nameOf } from "./menu";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./orders.css";
 
-type Shown = "productName" | "qty" | "amt" | "status" | "paymentUrl" | "refund";
+type Shown =
+  "productName" | "qty" | "amt" | "status" | "paymentUrl" | "refund" | "refunded" | "paymentMethod" | "pickupNumber";
 export type Order = Pick<components["schemas"]["mypage"], Shown> & Numbered;
 
 /** A cancel is accepted at once, and taken back where the drink was started already. */
@@ -67,7 +69,7 @@ export function useOrders(phone: string): LiveOrders {
 }
 
 /** The way of a drink; a canceled one ends early. */
-function stepsOf(status: Order["status"]): readonly Step[] {
+export function stepsOf(status: Order["status"]): readonly Step[] {
   const ordered = say("stepOrdered");
   if (status === "OrderCanceled") return stepsCanceled(ordered, say("stepCanceled"));
   if (status === "Expired") return stepsCanceled(say("stepChosen"), say("stepExpired"));
@@ -78,19 +80,21 @@ function stepsOf(status: Order["status"]): readonly Step[] {
   return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
 }
 
-function Refund({ order: { status, refund, amt, id } }: { order: Order }) {
+function Refund({ order: { status, refund, refunded, amt, id } }: { order: Order }) {
   const why = status === "Expired" || status === "PaymentFailed" ? `${say("paidLate")} ` : "";
-  const values = { amt: money(amt), id };
+  const values = { amt: money(refunded || amt), id };
   if (refund === "Failed") return <p class="bad">{why + say("refundFailed", values)}</p>;
   if (refund === "Pending") return <p class="busy">{why + say("refundPending", values)}</p>;
   return <p class="muted">{why + say("refunded", values)}</p>;
 }
 
 // The return from the provider's page proves nothing, so this says only what the order says.
-function News({ order, refused }: { order: Order; refused: boolean }) {
+export function News({ order, refused }: { order: Order; refused: boolean }) {
   const { status, paymentUrl, refund } = order;
   if (refused) return <p class="busy">{say("tooLate")}</p>;
   if (refund) return <Refund order={order} />;
+  if (status === "AwaitingPayment" && order.paymentMethod === "Counter")
+    return <p>{say("payAtCounter", { amt: money(order.amt) })}</p>;
   if (status === "AwaitingPayment") return <p class="muted">{say(paymentUrl ? "notPaidYet" : "preparingPayment")}</p>;
   if (status === "Expired") return <p class="muted">{say("expired")}</p>;
   if (status === "PaymentFailed") return <p class="bad">{say("paymentFailed")}</p>;
@@ -99,9 +103,22 @@ function News({ order, refused }: { order: Order; refused: boolean }) {
   return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
 }
 
+/** What was paid at the counter is given back there. */
+export const canCancel = ({ status, paymentMethod }: Order) =>
+  status === "AwaitingPayment" || (status === "Ordered" && paymentMethod !== "Cash" && paymentMethod !== "Terminal");
+
+export function PayLink({ order: { status, paymentUrl, amt } }: { order: Order }) {
+  if (status !== "AwaitingPayment" || !paymentUrl) return null;
+  return (
+    <a class="button main pay" href={paymentUrl}>
+      {say("continueToPay", { amt: money(amt) })}
+    </a>
+  );
+}
+
 /** One order as its customer sees it: what it is, how far it has come, and the way out of it. */
 export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
-  const { id, productName, qty, amt, status, paymentUrl } = order;
+  const { id, productName, qty, amt, status, pickupNumber } = order;
   const refused = isRefused(order, live.canceled);
   return (
     <li class="card order arrives">
@@ -115,7 +132,7 @@ export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
             #{id} · {money(amt)}
           </small>
         </div>
-        {(status === "Ordered" || status === "AwaitingPayment") && (
+        {canCancel(order) && (
           <Act onAct={() => live.cancel(order)} title={say("cancelOrder", { id })}>
             {say("cancel")}
           </Act>
@@ -130,10 +147,11 @@ export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
       <div aria-live="polite">
         <News order={order} refused={refused} />
       </div>
-      {status === "AwaitingPayment" && paymentUrl && (
-        <a class="button main pay" href={paymentUrl}>
-          {say("continueToPay", { amt: money(amt) })}
-        </a>
+      <PayLink order={order} />
+      {isCafe() && pickupNumber && (
+        <p>
+          <a href={href(`order?number=${id}`)}>{say("pickupAndReceipt", { pickupNumber })}</a>
+        </p>
       )}
     </li>
   );

@@ -1,7 +1,8 @@
 // What customers, baristas and the manager of a cafeteria use.
 
-import { hasRole } from "../../../web/core/session";
+import { hasRole, session } from "../../../web/core/session";
 import type { Page } from "../../../web/pages";
+import { isCafe } from "./in_shop";
 import { say } from "./texts";
 
 export { useStorefront } from "./in_shop";
@@ -9,7 +10,7 @@ export { useStorefront } from "./in_shop";
 const customers = ["customer", "manager"];
 
 export const pages: readonly Page[] = [
-  { path: "shop", title: () => say("shop"), load: () => import("./shop"), roles: customers },
+  { path: "shop", title: () => say("shop"), load: () => import("./shop"), roles: customers, isPublic: isCafe },
   { path: "barista", title: () => say("barista"), load: () => import("./barista"), roles: ["barista", "manager"] },
   { path: "my-orders", title: () => say("myOrders"), load: () => import("./my_orders"), roles: customers },
   {
@@ -20,4 +21,13 @@ export const pages: readonly Page[] = [
   },
   { path: "report", title: () => say("report"), load: () => import("./report"), roles: ["manager"] },
   { path: "set-up", title: () => say("setUp"), load: () => import("./set_up"), roles: ["manager"] },
+  {
+    path: "order",
+    title: () => say("recentOrders"),
+    load: () => import("./order"),
+    isPublic: isCafe,
+    get unlisted() {
+      return !isCafe() || session.value?.signedIn === true;
+    },
+  },
 ];

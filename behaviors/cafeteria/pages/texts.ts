@@ -3,6 +3,7 @@ import { texts } from "../../../web/core/texts";
 export const say = texts({
   shop: ["Shop", "주문하기"],
   barista: ["Barista", "바리스타"],
+  recentOrders: ["Recent orders", "최근 주문"],
   myOrders: ["My orders", "내 주문"],
   sales: ["Sales", "매출"],
   myMonths: ["What I spent", "내 이용 금액"],
@@ -45,6 +46,11 @@ export const say = texts({
   stepPayment: ["Payment", "결제"],
   stepExpired: ["Expired", "결제 시간 만료"],
   stepPaymentFailed: ["Not paid", "결제 실패"],
+  payAtCounter: [
+    "Show this number at the counter and pay {amt}. Then we make your order.",
+    "카운터에서 이 번호를 보여 주고 {amt}을 결제해 주세요. 결제 후 만들어 드려요.",
+  ],
+  pickupAndReceipt: ["Pickup number {pickupNumber}, and the receipt", "픽업 번호 {pickupNumber} · 영수증 보기"],
   preparingPayment: ["The payment page is being prepared.", "결제 페이지를 준비하고 있어요."],
   notPaidYet: [
     "We have no payment yet. If you have just paid, wait here: do not pay again.",

@@ -1,0 +1,56 @@
+"""What a guest does on her phone, and how many taps it takes."""
+
+import re
+
+from chromium import expect
+
+
+def count_taps(page):
+    """From now on. Returns a function that tells how many the browser has seen on the café's pages in this tab."""
+    page.evaluate("""() => {
+        sessionStorage.taps = 0;
+        window.countTap ??= () => ++sessionStorage.taps;
+        addEventListener("pointerdown", window.countTap, true);
+    }""")
+    return lambda: int(page.evaluate("sessionStorage.taps"))
+
+
+def choose(page, product, *options):
+    page.locator(".product-tile").filter(has=page.get_by_text(product, exact=True)).tap()
+    for option in options:
+        page.locator(".basket-dock").get_by_role("button", name=option).tap()
+
+
+def basket_button(page):
+    return page.get_by_role("button", name=re.compile("View basket|장바구니 보기"))
+
+
+def order_button(page):
+    return page.get_by_role("button", name=re.compile("Place order|주문하기"))
+
+
+def order(page, *lines):
+    """Each line is a product and its options."""
+    for line in lines:
+        choose(page, *line)
+    basket_button(page).tap()
+    order_button(page).tap()
+
+
+def pay(page):
+    """At the sandbox. If its page was not ready in time, the order's page leads there."""
+    button, link = page.get_by_role("button", name="Pay", exact=True), page.locator("a.pay")
+    expect(button.or_(link)).to_be_visible()
+    if link.is_visible():
+        link.tap()
+    button.tap()
+
+
+def order_number(page):
+    """Waits for the order's page."""
+    page.wait_for_url(re.compile(r"/ui/order\?number=\d+#\w{32}$"))
+    return int(re.search(r"number=(\d+)", page.url)[1])
+
+
+def pickup_number(page):
+    return int(page.locator(".called-number", has_text=re.compile("Pickup number|픽업 번호")).locator("strong").inner_text())
