@@ -37,13 +37,16 @@ def order(page, *lines):
     order_button(page).tap()
 
 
+def way_to_pay(page):
+    """The sandbox's button. If its page was not ready in time: the link to it on the order's page."""
+    return page.get_by_role("button", name="Pay", exact=True).or_(page.locator("a.pay"))
+
+
 def pay(page):
-    """At the sandbox. If its page was not ready in time, the order's page leads there."""
-    button, link = page.get_by_role("button", name="Pay", exact=True), page.locator("a.pay")
-    expect(button.or_(link)).to_be_visible()
-    if link.is_visible():
-        link.tap()
-    button.tap()
+    expect(way_to_pay(page)).to_be_visible()
+    if "/ui/" in page.url:
+        way_to_pay(page).tap()
+    page.get_by_role("button", name="Pay", exact=True).tap()
 
 
 def order_number(page):
