@@ -1,6 +1,6 @@
 // The orders that were placed in this browser. Each has a random key of its own, so the link to one order opens no other.
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { INTENT_LIVES_MS, newKey } from "../../../web/core/intents";
 import { useLoaded } from "../../../web/core/live";
 import { asGuest, asProblem, read, request } from "../../../web/core/node";
@@ -76,25 +76,19 @@ export const cancelOrder = ({ id, key }: OrderLink) =>
 
 export const isUnderWay = ({ status }: Order) => ["AwaitingPayment", "Ordered", "Receipted", "Made"].includes(status);
 
-/**
- * An order, kept current. A guest may not follow the drink's events, so an order that is under way is also read by the clock.
- * `follows`: false in lists, where a stream for each order would use up the browser's connections.
- */
+/** An order, kept current. `follows`: false in lists, where a stream for each order would use up the browser's connections. */
 export function useOrder({ id, key }: OrderLink, follows: boolean) {
+  const [isInView, setInView] = useState(false);
   const [isOpen, setOpen] = useState(false);
-  const order = withKey(key, `/orders/${id}`);
-  const reading = useLoaded<Order>(withKey(key, `/mypages/${id}`), {
+  const path = withKey(key, `/mypages/${id}`);
+  const readOrder = async (_: string, end: AbortSignal) => {
     // The view has its row a moment after the order was placed.
-    read: async (path, end) => ({
-      ...(await read<Order>(path, end).catch(why =>
-        asProblem(why).status === 404 ? read<Order>(order, end) : Promise.reject(why),
-      )),
-      id,
-    }),
-    ...(isOpen && { everyMs: READ_AGAIN_MS }),
-    ...(isOpen && follows && { after: { stream: `${order}/events` } }),
-  });
-  const { data } = reading[0].value;
-  useEffect(() => setOpen(data !== undefined && (isUnderWay(data) || data.refund === "Pending")), [data]);
-  return reading;
+    const row = await read<Order>(path, end).catch(why => (asProblem(why).status === 404 ? undefined : Promise.reject(why)));
+    const order = { ...(row ?? (await read<Order>(withKey(key, `/orders/${id}`), end))), id };
+    setInView(row !== undefined);
+    setOpen(isUnderWay(order));
+    return order;
+  };
+  const updates = follows && isInView ? { after: { stream: `${path}/events` } } : { everyMs: isOpen ? READ_AGAIN_MS : 0 };
+  return useLoaded<Order>(path, { read: readOrder, ...updates });
 }

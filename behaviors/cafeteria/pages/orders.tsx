@@ -17,7 +17,7 @@ import { say } from "./texts";
 import "./orders.css";
 
 type Shown =
-  "productName" | "qty" | "amt" | "status" | "paymentUrl" | "refund" | "refunded" | "paymentMethod" | "pickupNumber";
+  "productName" | "qty" | "amt" | "status" | "paymentUrl" | "refund" | "refunded" | "receipts" | "paymentMethod" | "pickupNumber";
 export type Order = Pick<components["schemas"]["mypage"], Shown> & Numbered;
 
 /** A cancel is accepted at once, and taken back where the drink was started already. */
@@ -80,9 +80,10 @@ export function stepsOf(status: Order["status"]): readonly Step[] {
   return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
 }
 
-function Refund({ order: { status, refund, refunded, amt, id } }: { order: Order }) {
+function Refund({ order: { status, refund, refunded, receipts, amt, id } }: { order: Order }) {
   const why = status === "Expired" || status === "PaymentFailed" ? `${say("paidLate")} ` : "";
-  const values = { amt: money(refunded || amt), id };
+  const paid = receipts?.[0]?.amt ?? amt; // more than `amt` after the staff has changed the order
+  const values = { amt: money(paid - amt + (refunded ?? 0) || amt), id };
   if (refund === "Failed") return <p class="bad">{why + say("refundFailed", values)}</p>;
   if (refund === "Pending") return <p class="busy">{why + say("refundPending", values)}</p>;
   return <p class="muted">{why + say("refunded", values)}</p>;
