@@ -689,7 +689,10 @@ export type components = {
         session: {
             /** @description Whether this node asks who somebody is. If not, there is nothing else. */
             asks: boolean;
-            /** @description The number of this browser in /devices. */
+            /**
+             * Format: int64
+             * @description The number of this browser in /devices.
+             */
             device?: number;
             /** @description With security.devices: the roles that a manager can give to a device. */
             deviceRoles?: string[];

@@ -83,12 +83,15 @@ export function useOrder({ id, key }: OrderLink, follows: boolean) {
   const path = withKey(key, `/mypages/${id}`);
   const readOrder = async (_: string, end: AbortSignal) => {
     // The view has its row a moment after the order was placed.
-    const row = await read<Order>(path, end).catch(why => (asProblem(why).status === 404 ? undefined : Promise.reject(why)));
+    const row = await read<Order>(path, end).catch(why =>
+      asProblem(why).status === 404 ? undefined : Promise.reject(why),
+    );
     const order = { ...(row ?? (await read<Order>(withKey(key, `/orders/${id}`), end))), id };
     setInView(row !== undefined);
     setOpen(isUnderWay(order));
     return order;
   };
-  const updates = follows && isInView ? { after: { stream: `${path}/events` } } : { everyMs: isOpen ? READ_AGAIN_MS : 0 };
+  const updates =
+    follows && isInView ? { after: { stream: `${path}/events` } } : { everyMs: isOpen ? READ_AGAIN_MS : 0 };
   return useLoaded<Order>(path, { read: readOrder, ...updates });
 }

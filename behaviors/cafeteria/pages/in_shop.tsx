@@ -24,7 +24,7 @@ const notTwo: Readonly<Record<number, string>> = {
 export const minorUnitsOf = (currency: string): number =>
   currency ? 10 ** Number(Object.entries(notTwo).find(([, codes]) => codes.includes(currency))?.[0] ?? 2) : 1;
 
-export type SetUp = components["schemas"]["shop"] & { name?: string };
+export type SetUp = components["schemas"]["shop"];
 
 export const setUp = signal<SetUp | undefined>(undefined);
 

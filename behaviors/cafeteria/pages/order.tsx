@@ -60,7 +60,8 @@ function Lines({ order: { id, lines, note, amt, refunded } }: { order: Order }) 
 }
 
 function Details({ link, order, onChanged }: { link: OrderLink; order: Order; onChanged: () => void }) {
-  const { status, receipts = [] } = order;
+  const { status } = order;
+  const receipts = order.receipts ?? [];
   const [hasCanceled, setCanceled] = useState(false);
   useEffect(() => {
     if (!link.key) return;

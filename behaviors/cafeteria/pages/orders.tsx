@@ -17,7 +17,16 @@ import { say } from "./texts";
 import "./orders.css";
 
 type Shown =
-  "productName" | "qty" | "amt" | "status" | "paymentUrl" | "refund" | "refunded" | "receipts" | "paymentMethod" | "pickupNumber";
+  | "productName"
+  | "qty"
+  | "amt"
+  | "status"
+  | "paymentUrl"
+  | "refund"
+  | "refunded"
+  | "receipts"
+  | "paymentMethod"
+  | "pickupNumber";
 export type Order = Pick<components["schemas"]["mypage"], Shown> & Numbered;
 
 /** A cancel is accepted at once, and taken back where the drink was started already. */

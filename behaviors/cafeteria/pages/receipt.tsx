@@ -5,29 +5,10 @@ import { exactTime, number, parseTime } from "../../../web/core/format";
 import { type Fact, Facts } from "../../../web/parts/values";
 import { money, timeZone } from "./in_shop";
 import { say } from "./receipt_texts";
+import type { components } from "./schema";
 import "./receipt.css";
 
-export interface ReceiptData {
-  readonly receiptNumber: number;
-  readonly kind: "Sale" | "Refund";
-  readonly orderId: number;
-  readonly pickupNumber: number;
-  readonly issuedAt: string;
-  readonly seller: { name?: string; address?: string; taxId?: string };
-  readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
-  readonly lines: readonly {
-    productName: string;
-    options: readonly { name: string }[];
-    qty: number;
-    unitPrice: number;
-    amt: number;
-    taxRate: number;
-  }[];
-  readonly taxes: readonly { taxRate: number; amt: number; tax: number }[];
-  readonly amt: number;
-  readonly cashReceived?: number;
-  readonly reason?: string;
-}
+export type ReceiptData = NonNullable<components["schemas"]["mypage"]["receipts"]>[number];
 
 export const nameOfMethod = (method: ReceiptData["paymentMethod"]) => say(method);
 

@@ -78,6 +78,141 @@ export type components = {
              */
             readonly waived: number;
         };
+        /** closedDay */
+        closedDay: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            readonly byMethod: {
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
+                /** Format: int64 */
+                refunds: number;
+                /** Format: int64 */
+                sales: number;
+                /** Format: int64 */
+                tax: number;
+            }[];
+            /**
+             * Format: int64
+             * @description Null: nobody has counted.
+             */
+            readonly cashCounted: number | null;
+            /**
+             * Format: int64
+             * @description Negative: cash is missing.
+             */
+            readonly cashDifference: number | null;
+            /**
+             * Format: int64
+             * @description The float, plus cash sales, less cash refunds.
+             */
+            readonly cashExpected: number;
+            /** Format: int64 */
+            readonly cashFloat: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly closedAt: string;
+            /** Format: date */
+            readonly day: string | null;
+            /**
+             * Format: int64
+             * @description 0: the day has none.
+             */
+            readonly firstReceipt: number;
+            /** Format: int64 */
+            readonly id?: number;
+            /** Format: int64 */
+            readonly lastReceipt: number;
+            readonly note: string;
+            /**
+             * Format: int64
+             * @description Given back on this day, whenever it was sold.
+             */
+            readonly refunds: number;
+            /** Format: int64 */
+            readonly sales: number;
+            /**
+             * Format: int64
+             * @description Of sales less refunds.
+             */
+            readonly tax: number;
+            readonly taxes: {
+                /** Format: int64 */
+                amt: number;
+                /** Format: int64 */
+                tax: number;
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /**
+             * Format: int64
+             * @description Older open orders, for which the lists had no room.
+             */
+            readonly unlisted: number;
+            readonly unmade: {
+                /**
+                 * Format: int64
+                 * @description What the whole order costs.
+                 * @example 1000
+                 */
+                amt: number;
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description What to drink.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            readonly unpaid: {
+                /**
+                 * Format: int64
+                 * @description What the whole order costs.
+                 * @example 1000
+                 */
+                amt: number;
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description What to drink.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
+        };
         /** dailySale */
         dailySale: {
             readonly _links?: {
@@ -100,7 +235,7 @@ export type components = {
             readonly id?: number;
             /**
              * Format: int64
-             * @description Paid, and not canceled.
+             * @description Paid, less cancels. An order counts under the first product of its receipt.
              */
             readonly orders: number;
             readonly productName: string | null;
@@ -111,11 +246,45 @@ export type components = {
             readonly qty: number;
             /**
              * Format: int64
-             * @description What they brought.
+             * @description What was paid back.
+             */
+            readonly refunds: number;
+            /**
+             * Format: int64
+             * @description Sales less refunds.
              */
             readonly sumAmt: number;
+            /**
+             * Format: int64
+             * @description Included in sumAmt.
+             */
+            readonly tax: number;
             /** @example 202102 */
             readonly yyyymm: string | null;
+        };
+        /** device */
+        device: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly linkExpiresAt: string;
+            /** @example Tablet */
+            name: string;
+            /**
+             * @description One of the setting devices.roles.
+             * @example manager
+             */
+            role: string;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly signedInAt: string | null;
+            /** @enum {string} */
+            readonly status: "Invited" | "Active" | "Revoked";
         };
         /** drink */
         drink: {
@@ -126,12 +295,64 @@ export type components = {
                 };
             };
             /**
+             * Format: int64
+             * @description How often staff have changed it.
+             */
+            readonly amendments?: number | null;
+            /**
              * @description When it came to be.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
             /** Format: int64 */
             readonly id?: number;
+            readonly lines?: {
+                /** Format: int64 */
+                amt: number;
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /**
+                     * Format: int64
+                     * @description What it adds to the price of one.
+                     */
+                    price: number;
+                }[];
+                /**
+                 * Format: int64
+                 * @description 0: it was sold without a menu.
+                 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /**
+                 * Format: int64
+                 * @description With its options.
+                 */
+                unitPrice: number;
+            }[] | null;
+            /** @description For the barista. */
+            readonly note?: string | null;
             /**
              * Format: int64
              * @description The number of the order.
@@ -143,6 +364,11 @@ export type components = {
              * @example 01012345678
              */
             readonly phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
             /**
              * @description What to drink.
              * @example coffee
@@ -156,6 +382,25 @@ export type components = {
             readonly qty: number;
             /** @enum {string} */
             status: "PaymentApproved" | "Receipted" | "Made" | "DrinkCanceled" | "HandedOver";
+        };
+        /** guestQuota */
+        guestQuota: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** Format: int64 */
+            readonly id?: number;
+            readonly unpaid: {
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+            }[];
         };
         /** mypage */
         mypage: {
@@ -171,14 +416,68 @@ export type components = {
              * @example 1000
              */
             readonly amt: number;
+            /**
+             * Format: int64
+             * @description Before change was given.
+             */
+            readonly cashReceived?: number | null;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
             /** Format: int64 */
             readonly id?: number;
+            readonly lines?: {
+                /** Format: int64 */
+                amt: number;
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /**
+                     * Format: int64
+                     * @description What it adds to the price of one.
+                     */
+                    price: number;
+                }[];
+                /**
+                 * Format: int64
+                 * @description 0: it was sold without a menu.
+                 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /**
+                 * Format: int64
+                 * @description With its options.
+                 */
+                unitPrice: number;
+            }[] | null;
+            /** @description For the barista. */
+            readonly note?: string | null;
             /**
              * Format: int64
              * @description The number of the order.
              * @example 1
              */
             readonly orderId: number;
+            /** @enum {string|null} */
+            readonly paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | "Other" | null;
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
@@ -186,6 +485,11 @@ export type components = {
              * @example 01012345678
              */
             readonly phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
             /**
              * @description What to drink.
              * @example coffee
@@ -197,11 +501,107 @@ export type components = {
              * @example 2
              */
             readonly qty: number;
+            readonly receipts?: {
+                /**
+                 * Format: int64
+                 * @description Negative in a refund.
+                 */
+                amt: number;
+                /** Format: int64 */
+                cashReceived?: number | null;
+                /**
+                 * Format: date
+                 * @description The business day on which it counts.
+                 */
+                day: string | null;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                issuedAt: string;
+                /** @enum {string} */
+                kind: "Sale" | "Refund";
+                lines: {
+                    /** Format: int64 */
+                    amt: number;
+                    options: {
+                        /** @description Options of one group exclude each other. */
+                        group?: string | null;
+                        /** @example iced */
+                        name: string;
+                        /**
+                         * Format: int64
+                         * @description What it adds to the price of one.
+                         */
+                        price: number;
+                    }[];
+                    /**
+                     * Format: int64
+                     * @description 0: it was sold without a menu.
+                     */
+                    productId: number;
+                    productName: string;
+                    /** Format: int64 */
+                    qty: number;
+                    /** Format: int64 */
+                    refundedQty: number;
+                    /**
+                     * Format: int64
+                     * @description Included in amt.
+                     */
+                    tax: number;
+                    /**
+                     * Format: double
+                     * @description In percent.
+                     */
+                    taxRate: number;
+                    /**
+                     * Format: int64
+                     * @description With its options.
+                     */
+                    unitPrice: number;
+                }[];
+                /** Format: int64 */
+                orderId: number;
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
+                /** Format: int64 */
+                pickupNumber: number;
+                /** @description Of a refund. */
+                reason: string;
+                /**
+                 * Format: int64
+                 * @description 1, 2, 3 and so on, without gaps.
+                 */
+                receiptNumber: number;
+                seller: {
+                    address: string;
+                    name: string;
+                    taxId: string;
+                };
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                taxes: {
+                    /** Format: int64 */
+                    amt: number;
+                    /** Format: int64 */
+                    tax: number;
+                    /** Format: double */
+                    taxRate: number;
+                }[];
+                /** @example 202102 */
+                yyyymm: string;
+            }[] | null;
             /**
-             * @description Of all that was paid at the provider.
+             * @description Of what is due back from the provider.
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /**
+             * Format: int64
+             * @description Of amt, by refunds or a cancel.
+             */
+            readonly refunded?: number | null;
             /** @enum {string} */
             readonly status: "Ordered" | "Receipted" | "Made" | "OrderCanceled" | "HandedOver" | "AwaitingPayment" | "Expired" | "PaymentFailed";
         };
@@ -220,12 +620,66 @@ export type components = {
              */
             amt: number;
             /**
+             * Format: int64
+             * @description Before change was given.
+             */
+            cashReceived?: number | null;
+            /**
              * @description When it came to be.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
             /** Format: int64 */
             readonly id?: number;
+            lines?: {
+                /** Format: int64 */
+                amt: number;
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /**
+                     * Format: int64
+                     * @description What it adds to the price of one.
+                     */
+                    price: number;
+                }[];
+                /**
+                 * Format: int64
+                 * @description 0: it was sold without a menu.
+                 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /**
+                 * Format: int64
+                 * @description With its options.
+                 */
+                unitPrice: number;
+            }[] | null;
+            /** @description For the barista. */
+            note?: string | null;
+            /** @enum {string|null} */
+            paymentMethod?: "Cash" | "Terminal" | "Provider" | "Counter" | "Other" | null;
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
@@ -233,6 +687,11 @@ export type components = {
              * @example 01012345678
              */
             phoneNumber: string;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
             /**
              * @description What to drink.
              * @example coffee
@@ -244,11 +703,107 @@ export type components = {
              * @example 2
              */
             qty: number;
+            readonly receipts?: {
+                /**
+                 * Format: int64
+                 * @description Negative in a refund.
+                 */
+                amt: number;
+                /** Format: int64 */
+                cashReceived?: number | null;
+                /**
+                 * Format: date
+                 * @description The business day on which it counts.
+                 */
+                day: string | null;
+                /** @example 2021-02-25T04:28:24.716+0000 */
+                issuedAt: string;
+                /** @enum {string} */
+                kind: "Sale" | "Refund";
+                lines: {
+                    /** Format: int64 */
+                    amt: number;
+                    options: {
+                        /** @description Options of one group exclude each other. */
+                        group?: string | null;
+                        /** @example iced */
+                        name: string;
+                        /**
+                         * Format: int64
+                         * @description What it adds to the price of one.
+                         */
+                        price: number;
+                    }[];
+                    /**
+                     * Format: int64
+                     * @description 0: it was sold without a menu.
+                     */
+                    productId: number;
+                    productName: string;
+                    /** Format: int64 */
+                    qty: number;
+                    /** Format: int64 */
+                    refundedQty: number;
+                    /**
+                     * Format: int64
+                     * @description Included in amt.
+                     */
+                    tax: number;
+                    /**
+                     * Format: double
+                     * @description In percent.
+                     */
+                    taxRate: number;
+                    /**
+                     * Format: int64
+                     * @description With its options.
+                     */
+                    unitPrice: number;
+                }[];
+                /** Format: int64 */
+                orderId: number;
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
+                /** Format: int64 */
+                pickupNumber: number;
+                /** @description Of a refund. */
+                reason: string;
+                /**
+                 * Format: int64
+                 * @description 1, 2, 3 and so on, without gaps.
+                 */
+                receiptNumber: number;
+                seller: {
+                    address: string;
+                    name: string;
+                    taxId: string;
+                };
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                taxes: {
+                    /** Format: int64 */
+                    amt: number;
+                    /** Format: int64 */
+                    tax: number;
+                    /** Format: double */
+                    taxRate: number;
+                }[];
+                /** @example 202102 */
+                yyyymm: string;
+            }[] | null;
             /**
-             * @description Of all that was paid at the provider.
+             * @description Of what is due back from the provider.
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
+            /**
+             * Format: int64
+             * @description Of amt, by refunds or a cancel.
+             */
+            readonly refunded?: number | null;
             /** @enum {string} */
             status: "Ordered" | "OrderCanceled" | "AwaitingPayment" | "Expired" | "PaymentFailed";
         };
@@ -297,6 +852,11 @@ export type components = {
             };
             /**
              * Format: int64
+             * @description By how much refunds and amendments have changed amt.
+             */
+            readonly adjustment?: number | null;
+            /**
+             * Format: int64
              * @description What the whole order costs.
              * @example 1000
              */
@@ -322,6 +882,19 @@ export type components = {
             /** @enum {string} */
             readonly status: "PaymentApproved" | "PaymentCanceled";
         };
+        /** picture */
+        picture: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /** @example data:image/png;base64,iVBORw0KGgo= */
+            dataUrl: string;
+            /** Format: int64 */
+            readonly id?: number;
+        };
         /** product */
         product: {
             readonly _links?: {
@@ -330,8 +903,31 @@ export type components = {
                     templated?: boolean;
                 };
             };
+            /** @description Empty: none. */
+            category?: string | null;
             /** Format: int64 */
             readonly id?: number;
+            options?: {
+                /** @description Options of one group exclude each other. */
+                group?: string | null;
+                /** @example iced */
+                name: string;
+                /**
+                 * Format: int64
+                 * @description What it adds to the price of one.
+                 */
+                price: number;
+            }[] | null;
+            /**
+             * Format: int64
+             * @description In /pictures. 0: none.
+             */
+            pictureId?: number | null;
+            /**
+             * Format: int64
+             * @description The menu shows the lowest first.
+             */
+            position?: number | null;
             /**
              * Format: int64
              * @description Of one, in the currency's minor unit: won, cents.
@@ -345,6 +941,112 @@ export type components = {
             productName: string;
             /** @description It is shown, and cannot be ordered. */
             soldOut: boolean;
+            /**
+             * Format: double
+             * @description In percent, included in the price. The default is the shop's.
+             * @example 10
+             */
+            taxRate?: number | null;
+        };
+        /** receipt */
+        receipt: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * Format: int64
+             * @description Negative in a refund.
+             */
+            readonly amt: number;
+            /** Format: int64 */
+            readonly cashReceived?: number | null;
+            /**
+             * Format: date
+             * @description The business day on which it counts.
+             */
+            readonly day: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /** @example 2021-02-25T04:28:24.716+0000 */
+            readonly issuedAt: string;
+            /** @enum {string} */
+            readonly kind: "Sale" | "Refund";
+            readonly lines: {
+                /** Format: int64 */
+                amt: number;
+                options: {
+                    /** @description Options of one group exclude each other. */
+                    group?: string | null;
+                    /** @example iced */
+                    name: string;
+                    /**
+                     * Format: int64
+                     * @description What it adds to the price of one.
+                     */
+                    price: number;
+                }[];
+                /**
+                 * Format: int64
+                 * @description 0: it was sold without a menu.
+                 */
+                productId: number;
+                productName: string;
+                /** Format: int64 */
+                qty: number;
+                /** Format: int64 */
+                refundedQty: number;
+                /**
+                 * Format: int64
+                 * @description Included in amt.
+                 */
+                tax: number;
+                /**
+                 * Format: double
+                 * @description In percent.
+                 */
+                taxRate: number;
+                /**
+                 * Format: int64
+                 * @description With its options.
+                 */
+                unitPrice: number;
+            }[];
+            /** Format: int64 */
+            readonly orderId: number;
+            /** @enum {string} */
+            readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
+            /** Format: int64 */
+            readonly pickupNumber: number;
+            /** @description Of a refund. */
+            readonly reason: string;
+            /**
+             * Format: int64
+             * @description 1, 2, 3 and so on, without gaps.
+             */
+            readonly receiptNumber: number;
+            readonly seller: {
+                address: string;
+                name: string;
+                taxId: string;
+            };
+            /**
+             * Format: int64
+             * @description Included in amt.
+             */
+            readonly tax: number;
+            readonly taxes: {
+                /** Format: int64 */
+                amt: number;
+                /** Format: int64 */
+                tax: number;
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
         };
         /** reconciliation */
         reconciliation: {
@@ -453,20 +1155,175 @@ export type components = {
                     templated?: boolean;
                 };
             };
+            address?: string | null;
             /** @description Whether the shop's page has a field for an e-mail address. */
             asksForEmail: boolean;
+            /**
+             * Format: int64
+             * @description In the drawer when a day begins.
+             */
+            cashFloat?: number | null;
             /**
              * @description Of all prices and amounts (ISO 4217). It cannot be changed after the first order.
              * @example KRW
              */
             currency: string | null;
+            /**
+             * @description Until then, sales count on the day before.
+             * @example 08:30
+             */
+            dayEndsAt?: string | null;
             /** Format: int64 */
             readonly id?: number;
+            /** @description With a name, the shop takes guests' orders, and gives every order a receipt. */
+            name?: string | null;
+            /** @description Left out: it is always open. */
+            openingHours?: {
+                /**
+                 * @description If it is not after 'opens', it is on the next day.
+                 * @example 08:30
+                 */
+                closes: string;
+                /** @example 08:30 */
+                opens: string;
+                /** @enum {string} */
+                weekday: "Monday" | "Tuesday" | "Wednesday" | "Thursday" | "Friday" | "Saturday" | "Sunday";
+            }[] | null;
+            /** @description The business registration number, for receipts. */
+            taxId?: string | null;
+            /**
+             * Format: double
+             * @description In percent, included in prices. The default is 0.
+             * @example 10
+             */
+            taxRate?: number | null;
             /**
              * @description Days and months begin when they do there (IANA).
              * @example Asia/Seoul
              */
             timeZone: string | null;
+        };
+        /** till */
+        till: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            readonly byMethod: {
+                /** @enum {string} */
+                paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
+                /** Format: int64 */
+                refunds: number;
+                /** Format: int64 */
+                sales: number;
+                /** Format: int64 */
+                tax: number;
+            }[];
+            /**
+             * Format: int64
+             * @description The float, plus cash sales, less cash refunds.
+             */
+            readonly cashExpected: number;
+            /** Format: int64 */
+            readonly cashFloat: number;
+            /** Format: date */
+            day: string | null;
+            /**
+             * Format: int64
+             * @description 0: the day has none.
+             */
+            readonly firstReceipt: number;
+            /** Format: int64 */
+            readonly id?: number;
+            /** Format: int64 */
+            readonly lastReceipt: number;
+            /**
+             * Format: int64
+             * @description Given back on this day, whenever it was sold.
+             */
+            readonly refunds: number;
+            /** Format: int64 */
+            readonly sales: number;
+            /**
+             * Format: int64
+             * @description Of sales less refunds.
+             */
+            readonly tax: number;
+            readonly taxes: {
+                /** Format: int64 */
+                amt: number;
+                /** Format: int64 */
+                tax: number;
+                /** Format: double */
+                taxRate: number;
+            }[];
+            /**
+             * Format: int64
+             * @description Older open orders, for which the lists had no room.
+             */
+            readonly unlisted: number;
+            readonly unmade: {
+                /**
+                 * Format: int64
+                 * @description What the whole order costs.
+                 * @example 1000
+                 */
+                amt: number;
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description What to drink.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            readonly unpaid: {
+                /**
+                 * Format: int64
+                 * @description What the whole order costs.
+                 * @example 1000
+                 */
+                amt: number;
+                /**
+                 * Format: date
+                 * @description The business day of the sale.
+                 */
+                day?: string | null;
+                /**
+                 * Format: int64
+                 * @description The number of the order.
+                 * @example 1
+                 */
+                orderId: number;
+                /**
+                 * Format: int64
+                 * @description It begins at 1 on each business day.
+                 */
+                pickupNumber?: number | null;
+                /**
+                 * @description What to drink.
+                 * @example coffee
+                 */
+                productName: string;
+            }[];
+            /** @example 202102 */
+            readonly yyyymm: string;
         };
         /** unmatchedPayment */
         unmatchedPayment: {
