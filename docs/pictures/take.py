@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Takes the pictures of the README from a running node, in light and dark colours. After ./test.sh, which installs the browser:
+"""Takes the pictures of the README and the docs from a running node. After ./test.sh, which installs the browser:
     docs/pictures/take.py
 """
 
+import contextlib
 import datetime
 import pathlib
 import random
@@ -10,10 +11,11 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "tests" / "support"))
+sys.path[:0] = [str(HERE.parents[1] / folder) for folder in ("tests/support", "behaviors/cafeteria/tests")]
 
-from chromium import chromium  # noqa: E402
-from crema import SETTABLE_CLOCK, Node, nothing_under_way, place, set_clock, set_status  # noqa: E402
+import staff  # noqa: E402
+from chromium import PHONE, chromium  # noqa: E402
+from crema import SETTABLE_CLOCK, Node, id_of, nothing_under_way, place, set_clock, set_status, wait_until  # noqa: E402
 
 SIZE = {"width": 1100, "height": 800}
 PRODUCTS = ["coffee", "latte", "mocha", "coffee", "green tea", "latte", "coffee"]
@@ -29,17 +31,45 @@ def order_some(node):
     nothing_under_way(node)
 
 
-NEXT_MONTH = (datetime.datetime.now(datetime.UTC).replace(day=1, hour=3) + datetime.timedelta(days=32)).replace(day=1)
+TODAY = (datetime.datetime.now(datetime.UTC).replace(day=1, hour=3) + datetime.timedelta(days=32)).replace(day=24)  # the clock only goes forward
+SHOP = {"name": "Café Namsan", "address": "12 Sowol-ro, Jung-gu, Seoul", "taxId": "123-45-67890", "currency": "KRW", "timeZone": "Asia/Seoul",
+        "taxRate": 10, "cashFloat": 100000}
+MENU = [("Coffee", "Americano", 4000), ("Coffee", "Latte", 4500), ("Coffee", "Mocha", 5000), ("Coffee", "Flat white", 4800),
+        ("Tea and more", "Green tea", 4500), ("Tea and more", "Hot chocolate", 5000), ("Tea and more", "Lemonade", 5500)]
+OPTIONS = {"Iced": 500, "Large": 1000, "Extra shot": 500}
+GUEST_KEY = "5f" * 16
 
 
-def sell_for_a_month(node):
-    node.post("/shops", json={"currency": "KRW", "timeZone": "Asia/Seoul"})
+def open_a_cafe(node):
+    """Sells for some weeks, and leaves a few orders on the board. Returns the number of a guest's order."""
+    node.post("/shops", json=SHOP).raise_for_status()
+    for category, name, price in MENU:
+        options = [{"name": option, "price": extra} for option, extra in OPTIONS.items() if category == "Coffee"]
+        node.post("/products", json={"productName": name, "price": price, "category": category, "options": options}).raise_for_status()
     chance = random.Random(1)
-    for day in (NEXT_MONTH.replace(day=n) for n in range(1, 29)):
+
+    def sell(steps, note=None):
+        lines, amt = [], 0
+        for number, (category, _, price) in chance.sample(list(enumerate(MENU, 1)), chance.randint(1, 2)):
+            options = chance.sample(list(OPTIONS), chance.randint(1, 2)) if category == "Coffee" else []
+            lines.append({"productId": number, "qty": chance.choice([1, 1, 2]), "options": options})
+            amt += lines[-1]["qty"] * (price + sum(map(OPTIONS.get, options)))
+        body = {"lines": lines, "amt": amt, **({"note": note} if note else {})}
+        order = id_of(node.post("/orders", json=body, headers={"Crema-Guest-Key": GUEST_KEY}).headers["Location"])
+        node.post(f"/orders/{order}/pay", json={"paymentMethod": chance.choice(["Cash", "Terminal", "Terminal"]), "amt": amt}).raise_for_status()
+        for status in ("Receipted", "Made", "HandedOver")[:steps]:
+            wait_until(lambda: set_status(node, f"/drinks/{order}", status).ok, what="the drink moves on")
+        return order
+
+    for day in (TODAY.replace(day=n) - datetime.timedelta(hours=1) for n in range(1, TODAY.day + 1)):
         set_clock(node, day)
-        for _ in range(chance.randint(15, 25) * (2 if day.weekday() < 5 else 1)):
-            qty = chance.randint(1, 3)
-            place(node, product=chance.choice(PRODUCTS), qty=qty, amt=4500 * qty)
+        orders = [sell(3) for _ in range(chance.randint(6, 10) * (2 if day.weekday() < 5 else 1))]
+    node.post(f"/orders/{orders[-1]}/refund", json={"reason": "Wrong order"}).raise_for_status()
+    for minutes, steps, note in ((8, 2, None), (7, 2, None), (5, 1, "Less ice, please"), (4, 1, None), (2, 0, None), (1, 0, "To go")):
+        set_clock(node, TODAY - datetime.timedelta(minutes=minutes))
+        orders.append(sell(steps, note))
+    nothing_under_way(node)
+    return orders[-6]
 
 
 def order_a_coffee(page):
@@ -50,33 +80,57 @@ def order_a_coffee(page):
 # The page's address, and what must have happened on it.
 PICTURES = {
     "welcome": ("", order_a_coffee),
-    "barista": ("barista", lambda page: page.get_by_text("#1,").wait_for()),
     "books": ("console/books", lambda page: page.get_by_text("Everything agrees.").wait_for()),
 }
-REPORT = {"report": (f"report/{NEXT_MONTH:%Y%m}", lambda page: page.get_by_text("Latte").wait_for())}
+BOARD = {"barista": ("barista", lambda page: page.get_by_text("To go").wait_for())}
+STAFF = {
+    "products": ("products", lambda page: page.get_by_role("button", name="Latte").click()),
+    "counter": ("counter", lambda page: staff.choose(page, ("Latte", "Iced"), ("Mocha", "Large"))),
+    "day": ("day", lambda page: page.get_by_label("Cash counted").fill(staff.figure(page, "Cash expected").inner_text()[1:])),
+    "report": ("report", lambda page: page.get_by_text("Latte").wait_for()),
+}
 
 
-def take(browser, node, colours, pictures):
-    context = browser.new_context(viewport=SIZE, color_scheme=colours, locale="en-GB", reduced_motion="reduce")
-    for name, (path, act) in pictures.items():
-        page = context.new_page()
-        page.goto(f"{node.base}/ui/{path}")
-        act(page)
-        page.screenshot(path=HERE / f"{name}-{colours}.png")
-        page.close()
-    context.close()
+def choose_an_iced_latte(page):
+    for name in ("Latte", "Iced"):
+        page.get_by_role("button", name=name).click()
+
+
+def take(browser, node, pictures, schemes=("light",), size=SIZE, time=None):
+    for colours in schemes:
+        context = browser.new_context(viewport=size, color_scheme=colours, locale="en-GB", reduced_motion="reduce")
+        if time:
+            context.clock.set_system_time(time)
+        for name, (path, act) in pictures.items():
+            page = context.new_page()
+            page.goto(f"{node.base}/ui/{path}")
+            act(page)
+            page.screenshot(path=HERE / f"{name}-{colours}.png")
+            page.close()
+        context.close()
+
+
+@contextlib.contextmanager
+def new_node():
+    with tempfile.TemporaryDirectory() as directory:
+        node = Node(directory, SETTABLE_CLOCK).start()
+        try:
+            yield node
+        finally:
+            node.kill9()
 
 
 def main():
-    with tempfile.TemporaryDirectory() as directory, chromium() as browser:
-        node = Node(directory, SETTABLE_CLOCK).start()
-        try:
-            for prepare, pictures in ((order_some, PICTURES), (sell_for_a_month, REPORT)):
-                prepare(node)
-                for colours in ("light", "dark"):
-                    take(browser, node, colours, pictures)
-        finally:
-            node.kill9()
+    with chromium() as browser:
+        with new_node() as node:
+            order_some(node)
+            take(browser, node, PICTURES, ("light", "dark"))
+        with new_node() as node:
+            order = f"order?number={open_a_cafe(node)}#{GUEST_KEY}"
+            guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
+            take(browser, node, BOARD, ("light", "dark"), time=TODAY)
+            take(browser, node, STAFF, time=TODAY)
+            take(browser, node, guest, size=PHONE, time=TODAY)
 
 
 if __name__ == "__main__":

@@ -137,19 +137,19 @@ def test_a_sign_in_is_renewed_in_place_in_all_tabs(open_shop, on_phone, check_ac
     board = on_phone(shop.node, "barista", beside=page)
     expect(board.get_by_label("Token")).to_be_visible()
     shop.sign_in(page, "manager")
-    page.get_by_label("Product").fill("half typed")
+    page.get_by_label("Street address").fill("half typed")
     shop.revoke(page)
     expect(expired(page)).to_be_visible()
     expect(expired(board)).to_be_visible()
     check_accessibility(page)
     shop.sign_in(page, "manager")
-    expect(page.get_by_label("Product")).to_have_value("half typed")
+    expect(page.get_by_label("Street address")).to_have_value("half typed")
     shop.ask(*COFFEE)
     expect(board.locator(".a-drink")).to_be_visible()
 
     shop.revoke(page)
     shop.sign_in(page, "manager", sub="somebody else")
-    expect(page.get_by_label("Product")).to_have_value("")
+    expect(page.get_by_label("Street address")).to_have_value("")
 
 
 def test_a_stream_that_a_proxy_stalls_is_noticed_and_replaced_by_reads(open_shop, on_phone, check_accessibility):
@@ -217,8 +217,9 @@ def test_a_phone_shows_what_a_tap_has_done(open_shop, on_phone):
     shop.ask("/shops", {"currency": "EUR"})
     for number in range(13):
         shop.ask("/products", {"productName": f"Tea {number}", "price": 200})
-    owner = shop.sign_in(on_phone(shop.node, "set-up"), "manager")
-    owner.get_by_label("Product").fill("Scone")
+    owner = shop.sign_in(on_phone(shop.node, "products"), "manager")
+    owner.get_by_role("button", name="New product").tap()
+    owner.get_by_label("Product name").fill("Scone")
     for typed, told in {"3,500": "Type 3500 or 3.500", "3,50": "Scone is on the menu, for €3.50."}.items():
         owner.get_by_label("Price (EUR)").fill(typed)
         owner.get_by_role("button", name="Add to the menu").tap()

@@ -82,10 +82,14 @@ export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.
 /** Reads with this signal may be partial. The caller must show when they are. */
 export const acceptPartial = (reader: AbortSignal): void => void partialAnswers.set(reader, 0);
 
+/** How many changes of reference data were answered before all shards had confirmed them. */
+export const changesWithPendingShards = signal(0);
+
 async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal): Promise<T> {
   const answer = await ask(path, init);
   if (reader && partialAnswers.has(reader) && answer.headers.has("Crema-Missing-Shards"))
     partialAnswers.set(reader, partialAnswersOf(reader) + 1);
+  if (answer.headers.has("Crema-Pending-Shards")) ++changesWithPendingShards.value;
   if (answer.status === 204) return undefined as T;
   const data = await answer.json().catch(why => {
     throw init.signal?.aborted ? why : new Problem(0, ""); // it broke off in the middle

@@ -143,6 +143,6 @@ async function saveCsv(path: string, name: string): Promise<void> {
 }
 
 /** Saves all rows as a file for a spreadsheet. `path`: "/orders", or a finder with its values, without page, size and sort. */
-export const SaveCsv = ({ path, name }: { path: string; name: string }) => (
-  <Act onAct={() => saveCsv(path, name)}>{say("saveCsv")}</Act>
+export const SaveCsv = ({ path, name, label }: { path: string; name: string; label?: string }) => (
+  <Act onAct={() => saveCsv(path, name)}>{label ?? say("saveCsv")}</Act>
 );

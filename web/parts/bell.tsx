@@ -51,13 +51,17 @@ function ring(sound: Sound): void {
 interface Props extends Readonly<Record<Sound, string>> {
   readonly title: string;
   readonly context: string;
+  /** The type of an event that changes work. It sounds like new work. */
+  readonly changed?: string;
+  /** The number on a card, where that is not the row's. */
+  readonly numberOf?: (id: unknown) => number | undefined;
 }
 
-export function TitleWithBell({ title, context, ordered, canceled }: Props) {
+export function TitleWithBell({ title, context, ordered, canceled, changed = "", numberOf }: Props) {
   useEvents(eventsOf(context), ({ events }) => {
     const of = (type: string) => events.filter(event => event.context === context && event.eventType === type);
-    if (of(ordered).length > 0) ring("ordered");
-    const ids = of(canceled).map(({ id }) => `#${id}`);
+    if (of(ordered).length + of(changed).length > 0) ring("ordered");
+    const ids = of(canceled).map(({ id }) => numberOf?.(id) ?? `#${id}`);
     if (ids.length === 0) return;
     ring("canceled");
     notify(say("wasCanceled", { ids: ids.join(", ") }), "not-done"); // its card is gone

@@ -17,7 +17,7 @@ import { say } from "./texts";
 export interface Field extends Limits {
   readonly name: string;
   readonly label: string;
-  readonly kind: "text" | "phone" | "number" | "date" | "choice" | "yesNo";
+  readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo";
   readonly required?: boolean;
   readonly value?: Value | undefined;
   readonly choices?: readonly { readonly value: string; readonly label: string }[] | undefined;
@@ -26,6 +26,8 @@ export interface Field extends Limits {
   readonly hint?: string | undefined;
   /** In place of the usual input. It has a hidden input of this name, which gets the event "put" when the form sets its value. */
   readonly control?: ComponentChildren;
+  /** A control's value as people read it. */
+  readonly inWords?: (value: Value) => string;
 }
 
 export type Values = Record<string, string | number | boolean>;
@@ -71,7 +73,13 @@ function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   return values;
 }
 
-const inputTypes: Partial<Record<Field["kind"], string>> = { text: "text", phone: "tel", number: "text", date: "date" };
+const inputTypes: Partial<Record<Field["kind"], string>> = {
+  text: "text",
+  phone: "tel",
+  number: "text",
+  date: "date",
+  time: "time",
+};
 
 function Input({ field, id, refused }: { field: Field; id: string; refused: string | undefined }) {
   const about = refused || field.hint ? `${id}-about` : undefined;
@@ -171,10 +179,14 @@ function useEdited(fields: readonly Field[]) {
 /** "lines" of "lines[2].qty". */
 const outermost = (path = "") => path.replace(/[.[].*/, "");
 
-const text = (value: Value) => String(value ?? "–");
+interface MeanwhileProps {
+  readonly found: Both;
+  readonly text: Field["inWords"];
+  readonly onTake: () => void;
+}
 
 /** Both values of a field that two have changed, and what to do next. */
-const Meanwhile = ({ found: { theirs, mine }, onTake }: { found: Both; onTake: () => void }) => (
+const Meanwhile = ({ found: { theirs, mine }, text = value => String(value ?? "–"), onTake }: MeanwhileProps) => (
   <p class="refused" role="alert">
     {say("meanwhile", { theirs: text(theirs), mine: text(mine) })}{" "}
     <button type="button" onClick={onTake}>
@@ -236,7 +248,7 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
                 {refused ?? field.hint}
               </small>
             )}
-            {found && <Meanwhile found={found} onTake={() => takeTheirs(field, found)} />}
+            {found && <Meanwhile found={found} text={field.inWords} onTake={() => takeTheirs(field, found)} />}
           </div>
         );
       })}

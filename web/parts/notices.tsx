@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { doneLate, waiting } from "../core/intents";
-import { Problem, resumeChanges } from "../core/node";
+import { changesWithPendingShards, Problem, resumeChanges } from "../core/node";
 import { language } from "../core/preferences";
 import type { Outcome } from "../core/problem";
 import { refusedInKorean, say } from "./texts";
@@ -103,6 +103,10 @@ function Unanswered({ hasPage }: { hasPage: boolean }) {
   useEffect(() => {
     if (done > 0) notify(say("doneLate"));
   }, [done]);
+  const pending = changesWithPendingShards.value;
+  useEffect(() => {
+    if (pending > 0) notify(say("pendingShards"), "unknown");
+  }, [pending]);
   if (waiting.value.length === 0) return null;
   const giveUp = () => {
     for (const one of waiting.value) one.abort();

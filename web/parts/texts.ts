@@ -35,6 +35,10 @@ export const say = texts({
     "The node has answered: what you asked for is done.",
     "노드가 응답했습니다. 요청하신 일이 처리되었습니다.",
   ],
+  pendingShards: [
+    "The change is saved, but a part of the system has not confirmed it. That part may use the old values until it is reached.",
+    "변경 내용은 저장되었지만 시스템 일부가 아직 확인하지 않았습니다. 연결될 때까지 그 부분에는 이전 값이 적용될 수 있습니다.",
+  ],
   meanwhile: [
     "Somebody else has changed this to {theirs} meanwhile. Send again to make it {mine}.",
     "그사이 다른 사람이 이 값을 {theirs}(으)로 바꿨습니다. {mine}(으)로 바꾸려면 다시 보내세요.",

@@ -1,18 +1,53 @@
 // The barista's board: what is new, what is being made, what is ready. One tap moves a drink on.
 
-import type { Numbered } from "../../../web/core/rows";
+import { parseTime } from "../../../web/core/format";
 import { TitleWithBell } from "../../../web/parts/bell";
-import { Board, type BoardRows, type Column, useBoardRows } from "../../../web/parts/board";
-import { Time } from "../../../web/parts/values";
+import { Board, type BoardRows, type Column } from "../../../web/parts/board";
+import { now, Time } from "../../../web/parts/values";
+import { latestDay } from "./counting";
+import { type Drink, useDrinks } from "./drinks";
 import { Cup, nameOf } from "./menu";
-import type { components } from "./schema";
-import { say } from "./texts";
+import { dayName } from "./months";
+import { say } from "./staff_texts";
+import "./staff.css";
 import "./barista.css";
 
-type Row = components["schemas"]["drink"];
-type Drink = Pick<Row, "productName" | "qty" | "createTime" | "status"> & Numbered;
+const LATE_MINUTES = 10;
 
-const open: readonly Row["status"][] = ["PaymentApproved", "Receipted", "Made"];
+function Waited({ since }: { since: Date }) {
+  const count = Math.max(0, Math.floor((now.value.getTime() - since.getTime()) / 60_000));
+  return (
+    <time dateTime={since.toISOString()} class={count >= LATE_MINUTES ? "bad" : "muted"}>
+      {count < 100 ? say("minutes", { count }) : say("hours", { count: Math.floor(count / 60) })}
+    </time>
+  );
+}
+
+/** One from before the `latest` day names its day: another ticket may have the same number. */
+function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
+  const { id, pickupNumber, day, createTime, amendments = 0, lines = [], note } = drink;
+  return (
+    <span class="a-drink ticket">
+      <span class="ticket-head">
+        <strong>{pickupNumber ?? `#${id}`}</strong>
+        <Waited since={parseTime(createTime)} />
+      </span>
+      {day && day < latest && <mark>{dayName(day)}</mark>}
+      {amendments > 0 && (
+        <mark>
+          {say("amended")}
+          {amendments > 1 && ` ×${amendments}`}
+        </mark>
+      )}
+      {lines.map(({ qty, productName, options }, at) => (
+        <span key={at} class="ticket-line">
+          <b>{qty}</b> <b>{productName}</b> <span>{options.map(({ name }) => name).join(" · ")}</span>
+        </span>
+      ))}
+      {note && <span class="order-note">{note}</span>}
+    </span>
+  );
+}
 
 function What({ id, productName, qty, createTime }: Drink) {
   return (
@@ -60,12 +95,21 @@ function columnsOf(drinks: BoardRows<Drink>): readonly Column<Drink>[] {
 }
 
 export default function Barista() {
-  const drinks = useBoardRows<Drink>("drinks", "drink", open);
+  const drinks = useDrinks();
+  const latest = latestDay(drinks.all);
+  const numberOf = (id: unknown) => drinks.all.find(drink => drink.id === id)?.pickupNumber;
   return (
     <div class="barista">
-      <TitleWithBell title={say("barista")} context="drink" ordered="DrinkOrdered" canceled="DrinkCanceled" />
+      <TitleWithBell
+        title={say("barista")}
+        context="drink"
+        ordered="DrinkOrdered"
+        canceled="DrinkCanceled"
+        changed="DrinkAmended"
+        numberOf={numberOf}
+      />
       <Board label={say("columns")} of={drinks} columns={columnsOf(drinks)}>
-        {What}
+        {drink => (drink.lines ? <Ticket drink={drink} latest={latest} /> : <What {...drink} />)}
       </Board>
     </div>
   );

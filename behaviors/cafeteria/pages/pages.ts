@@ -8,10 +8,21 @@ import { say } from "./texts";
 export { useStorefront } from "./in_shop";
 
 const customers = ["customer", "manager"];
+const staff = ["barista", "manager"];
+
+const inCafeOnly = (page: Page): Page => ({
+  ...page,
+  get unlisted() {
+    return !isCafe();
+  },
+});
 
 export const pages: readonly Page[] = [
   { path: "shop", title: () => say("shop"), load: () => import("./shop"), roles: customers, isPublic: isCafe },
-  { path: "barista", title: () => say("barista"), load: () => import("./barista"), roles: ["barista", "manager"] },
+  inCafeOnly({ path: "counter", title: () => say("counter"), load: () => import("./counter"), roles: staff }),
+  { path: "barista", title: () => say("barista"), load: () => import("./barista"), roles: staff },
+  inCafeOnly({ path: "receipts", title: () => say("receipts"), load: () => import("./receipts"), roles: staff }),
+  inCafeOnly({ path: "day", title: () => say("day"), load: () => import("./day"), roles: ["manager"] }),
   { path: "my-orders", title: () => say("myOrders"), load: () => import("./my_orders"), roles: customers },
   {
     path: "sales",
@@ -20,6 +31,15 @@ export const pages: readonly Page[] = [
     roles: customers,
   },
   { path: "report", title: () => say("report"), load: () => import("./report"), roles: ["manager"] },
+  { path: "products", title: () => say("products"), load: () => import("./products"), roles: ["manager"] },
+  inCafeOnly({ path: "poster", title: () => say("poster"), load: () => import("./poster"), roles: ["manager"] }),
+  inCafeOnly({
+    path: "wall",
+    title: () => say("wall"),
+    load: () => import("./wall"),
+    roles: ["display", ...staff],
+    frame: "none",
+  }),
   { path: "set-up", title: () => say("setUp"), load: () => import("./set_up"), roles: ["manager"] },
   {
     path: "order",

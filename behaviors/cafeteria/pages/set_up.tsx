@@ -1,132 +1,110 @@
-// What the manager keeps: currency and time zone of the shop, and its menu.
+// The shop's settings. Its name makes it a café that takes guests' orders and issues receipts.
 
 import { useState } from "preact/hooks";
-import type { Setting } from "../../../web/console/answers";
-import { useLoaded } from "../../../web/core/live";
-import { read, request } from "../../../web/core/node";
+import type { Edit } from "../../../web/core/edits";
+import { Problem, read, request } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
-import { create } from "../../../web/core/rows";
-import { currencyCodes } from "../../../web/core/site";
-import { Act, Sure } from "../../../web/parts/act";
+import { href } from "../../../web/core/router";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
+import { session } from "../../../web/core/session";
+import { currencyCodes, nodeCurrency, shopZone } from "../../../web/core/site";
 import { type Field, Form, type Values } from "../../../web/parts/form";
-import { notify } from "../../../web/parts/notices";
-import { Shown } from "../../../web/parts/shown";
-import { currency, inShop, minorUnitsOf, money, type SetUp, setUp, timeZone } from "./in_shop";
-import { Cup, nameOf, type Product, useMenu } from "./menu";
-import { say } from "./texts";
+import { explained, notify } from "../../../web/parts/notices";
+import { amountField, percent, toMinor, withEdits } from "./forms";
+import { HoursInput, hoursAsValue, hoursIn, hoursInWords } from "./hours_input";
+import { currency, inShop, type SetUp, setUp } from "./in_shop";
+import { say } from "./owner_texts";
+import { useProvider } from "./provider";
+import "./staff.css";
 import "./manager.css";
 
-function ShopForm() {
+/** `code`: the currency that is chosen in the form. */
+function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
   const names = new Intl.DisplayNames(language.value, { type: "currency" });
   const choices = currencyCodes.map(value => ({ value, label: `${value} · ${names.of(value)}` }));
-  const zones = { suggestions: Intl.supportedValuesOf("timeZone"), hint: say("timeZoneHint") };
-  const fields: readonly Field[] = [
-    { name: "currency", label: say("currency"), kind: "choice", choices, value: currency(), hint: say("currencyHint") },
-    { name: "timeZone", label: say("timeZone"), kind: "text", required: true, value: timeZone(), ...zones },
-    { name: "asksForEmail", label: say("asksForEmail"), kind: "yesNo", value: setUp.value?.asksForEmail ?? false },
+  const likelyZone = !shop && shopZone === "UTC" ? Intl.DateTimeFormat().resolvedOptions().timeZone : shopZone;
+  const field = (name: "name" | "address" | "taxId" | "currency" | "timeZone" | "taxRate" | "dayEndsAt") =>
+    ({ name, label: say(name), hint: say(`${name}Hint`), kind: "text", value: shop?.[name] }) as const;
+  return [
+    { ...field("name"), maxLength: 100, required: Boolean(shop?.name) },
+    { ...field("address"), maxLength: 200 },
+    { ...field("taxId"), maxLength: 40 },
+    { ...field("taxRate"), ...percent },
+    { ...field("currency"), kind: "choice", choices, value: shop?.currency ?? nodeCurrency },
+    {
+      ...field("timeZone"),
+      required: true,
+      value: shop?.timeZone ?? likelyZone,
+      suggestions: Intl.supportedValuesOf("timeZone"),
+    },
+    { ...field("dayEndsAt"), kind: "time", required: true, value: shop?.dayEndsAt ?? "00:00" },
+    { ...amountField("cashFloat", say("cashFloat"), shop?.cashFloat ?? undefined, code), hint: say("cashFloatHint") },
+    {
+      name: "openingHours",
+      label: say("openingHours"),
+      hint: say("openingHoursHint"),
+      kind: "text",
+      value: hoursAsValue(shop?.openingHours),
+      control: <HoursInput />,
+      inWords: hoursInWords,
+    },
+    { name: "asksForEmail", label: say("asksForEmail"), kind: "yesNo", value: shop?.asksForEmail ?? false },
   ];
-  const save = async (body: Values) => {
-    setUp.value = await request<SetUp>("POST", "/shops", { body });
-    notify(say("saved"));
+}
+
+// A POST replaces all, so what was not edited here is sent as the node has it now.
+async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
+  const code = String(typed.currency ?? "");
+  if (typed.name && !code) throw new Problem(422, say("needsCurrency"), "currency");
+  const [now] = rowsOf<SetUp & Numbered>(await read("/shops"));
+  const values = withEdits(fieldsOf(now, code), edits);
+  const all = {
+    ...values,
+    openingHours: hoursIn(values.openingHours),
+    cashFloat: values.cashFloat && toMinor(values.cashFloat, code),
   };
-  return <Form fields={fields} send={say("save")} onSend={save} />;
+  const body = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
+  const reasons = code === currency() ? {} : { conflict: say("currencyIsFixed") };
+  setUp.value = await explained(request<SetUp>("POST", "/shops", { body }), reasons);
+  notify(say("saved"));
 }
 
-const providers: Readonly<Record<string, string>> = { stripe: "Stripe", toss: "Toss Payments" };
-
-// Says nothing where the node shows its settings only to operators.
-function Provider() {
-  const [settings] = useLoaded<readonly Setting[]>("/actuator/settings", {
-    read: (path, end) => read<readonly Setting[]>(path, end).catch(() => []),
-    isConstant: true,
-  });
-  const found = settings.value.data?.find(({ name }) => name === "payment.provider");
-  if (!found) return null;
-  const provider = providers[String(found.value)];
-  return <p class="muted">{provider ? say("paysAt", { provider }) : say("noProvider")}</p>;
-}
-
-// People type 3.50, and the node counts cents.
-function priceField(price?: number): Field {
-  const units = minorUnitsOf(currency());
-  const label = currency() ? `${say("price")} (${currency()})` : say("price");
-  const value = price === undefined ? undefined : price / units;
-  return { name: "price", label, kind: "number", required: true, min: 0, step: 1 / units, value };
-}
-
-const priceIn = (values: Values) => Math.round(Number(values.price) * minorUnitsOf(currency()));
-
-function ProductRow({ product, onChanged }: { product: Product; onChanged: () => void }) {
-  const { id, productName, price, soldOut } = product;
-  const [isPricing, setPricing] = useState(false);
-  const send = async (method: "PATCH" | "DELETE", body?: object) => {
-    await request(method, `/products/${id}`, { body });
-    setPricing(false);
-    onChanged();
-  };
-  const savePrice = (values: Values) => send("PATCH", { price: priceIn(values) });
-  return (
-    <li class="card row">
-      <Cup product={productName} />
-      <p>
-        <strong>{nameOf(productName)}</strong> {money(price)}{" "}
-        {soldOut && <span class="badge bad">{say("soldOut")}</span>}
-      </p>
-      <span class="row">
-        <button type="button" aria-expanded={isPricing} onClick={() => setPricing(!isPricing)}>
-          {say("changePrice")}
-        </button>
-        <Act onAct={() => send("PATCH", { soldOut: !soldOut })}>{say(soldOut ? "sellAgain" : "markSoldOut")}</Act>
-        <Sure
-          kind="quiet"
-          question={say("removeIt", { name: nameOf(productName) })}
-          onAct={() => send("DELETE")}
-          done={say("removed", { name: nameOf(productName) })}
-        >
-          {say("remove")}
-        </Sure>
-      </span>
-      {isPricing && <Form fields={[priceField(price)]} send={say("save")} onSend={savePrice} />}
-    </li>
-  );
-}
+const steps = ["products", "poster", "devices", "counter"] as const;
 
 export default inShop(() => {
-  const [menu, readMenu] = useMenu();
-  const name: Field = { name: "productName", label: say("product"), kind: "text", required: true, maxLength: 100 };
-  const add = async (values: Values) => {
-    const product = await create<Product>("/products", {
-      productName: String(values.productName).trim(),
-      price: priceIn(values),
-    });
-    notify(say("added", { name: nameOf(product.productName), price: money(product.price) }));
-    readMenu();
+  const [chosen, choose] = useState<string>();
+  const provider = useProvider();
+  const noteCurrency = ({ target }: Event) => {
+    if (target instanceof HTMLSelectElement) choose(target.value);
   };
   return (
-    <>
-      <h1>{say("setUp")}</h1>
+    <div class="office">
+      <h1>{say(setUp.value?.name ? "settings" : "openYourCafe")}</h1>
       <div class="split set-up">
-        <section class="card" aria-label={say("theShop")}>
-          <h2>{say("theShop")}</h2>
-          <ShopForm />
-          <Provider />
-        </section>
-        <section aria-label={say("menu")}>
-          <div class="card">
-            <h2>{say("menu")}</h2>
-            <Form fields={[name, priceField()]} send={say("add")} onSend={add} clears />
-          </div>
-          <Shown of={menu} onRetry={readMenu} empty={say("noMenu")}>
-            {all => (
-              <ul class="products">
-                {all.map(product => (
-                  <ProductRow key={product.id} product={product} onChanged={readMenu} />
+        <div class="card" onInput={noteCurrency}>
+          <Form fields={fieldsOf(setUp.value, chosen ?? currency())} send={say("save")} onSend={save} />
+        </div>
+        <div class="stack">
+          <section class="card">
+            <h2>{say("nextSteps")}</h2>
+            <ol class="next-steps">
+              {steps
+                .filter(path => path !== "devices" || session.value?.deviceRoles)
+                .map(path => (
+                  <li key={path}>
+                    <a href={href(path)}>{say(`${path}Step`)}</a>
+                  </li>
                 ))}
-              </ul>
-            )}
-          </Shown>
-        </section>
+            </ol>
+          </section>
+          {provider !== undefined && (
+            <section class="card">
+              <h2>{say("onlinePayments")}</h2>
+              <p class="muted">{provider ? say("paysAt", { provider }) : say("noProvider")}</p>
+            </section>
+          )}
+        </div>
       </div>
-    </>
+    </div>
   );
 });

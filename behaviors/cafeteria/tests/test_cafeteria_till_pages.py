@@ -4,6 +4,7 @@ import csv
 import datetime
 import zoneinfo
 
+import staff
 from crema import SETTABLE_CLOCK, mypages, order_body, place, set_clock, set_status, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
@@ -12,19 +13,9 @@ SEOUL = zoneinfo.ZoneInfo("Asia/Seoul")
 
 
 def set_up(page, currency, zone, **prices):
-    page.get_by_label("Currency").select_option(currency)
-    page.get_by_label("Time zone").fill(zone)
-    page.get_by_role("button", name="Save").click()
+    staff.set_up(page, currency, zone=zone)
     for name, price in prices.items():
-        page.get_by_label(f"Price ({currency})").fill(price)
-        page.get_by_label("Product").fill(name)
-        page.get_by_role("button", name="Add to the menu").click()
-        expect(product(page, name)).to_be_visible()
-        expect(page.get_by_label("Product")).to_have_value("")
-
-
-def product(page, name):
-    return page.get_by_role("listitem").filter(has_text=name)
+        staff.add_product(page, name, price)
 
 
 def test_a_month_in_seoul(make_node, visit, tmp_path, check_accessibility):
@@ -43,8 +34,8 @@ def test_a_month_in_seoul(make_node, visit, tmp_path, check_accessibility):
     for spelling in ("010-1234-5678", "010 1234 5678"):
         tea = place(node, spelling, product="유자차", qty=1, amt=5000)
     assert set_status(node, f"/orders/{tea}", "OrderCanceled").ok
-    expect(report.get_by_role("definition")).to_have_text(["₩1,832,000", "29", "407", "1"])
-    expect(report.get_by_role("row").nth(1)).to_contain_text("Latte406₩1,827,000")
+    expect(report.get_by_role("definition")).to_have_text(["₩1,832,000", "₩0", "₩0", "29", "407", "1"])
+    expect(report.get_by_role("row").nth(1)).to_contain_text("Latte406₩0₩1,827,000")
     check_accessibility(report)
 
     set_up(owner, "KRW", "America/New_York")  # what was counted stays
@@ -52,7 +43,7 @@ def test_a_month_in_seoul(make_node, visit, tmp_path, check_accessibility):
     report.get_by_role("region", name="Day by day").get_by_role("button").first.click()
     expect(report.get_by_role("definition").first).to_have_text("₩4,500")
     with report.expect_download() as saved:
-        report.get_by_role("button", name="Save for a spreadsheet").click()
+        report.get_by_role("button", name="Sales by day and product").click()
     rows = list(csv.DictReader(saved.value.path().read_text(encoding="utf-8-sig").splitlines()))
     assert [(row["day"], row["productName"], int(row["sumAmt"])) for row in rows] == [
         *((f"{first:%Y-%m}-{day:02}", "Latte", 4500 * day) for day in range(1, 29)), (f"{first:%Y-%m}-28", "유자차", 5000)]
@@ -73,12 +64,12 @@ def test_the_shop_follows_its_menu(make_node, visit):
     shop = visit(node, "shop")
     expect(shop.get_by_role("radio")).to_have_count(2)
     expect(shop.get_by_role("button", name="Order and pay €1.15")).to_be_visible()
-    product(owner, "Espresso").get_by_role("button", name="Mark sold out").click()
+    staff.product(owner, "Espresso").get_by_role("button", name="Mark sold out").click()
     expect(shop.get_by_label("Espresso")).to_be_disabled()
     expect(shop.get_by_role("button", name="Order and pay")).to_have_count(0)
 
-    scone = product(owner, "Scone")
-    scone.get_by_role("button", name="Change price").click()
+    owner.get_by_role("button", name="Scone").click()
+    scone = owner.get_by_role("region", name="Scone")
     scone.get_by_label("Price").fill("4.35")
     scone.get_by_role("button", name="Save").click()
     shop.get_by_label("Scone").check()
@@ -92,6 +83,7 @@ def test_the_shop_follows_its_menu(make_node, visit):
     wait_until(lambda: set_status(node, f"/drinks/{order['id']}", "Receipted").ok, what="the drink is started")
     expect(shop.locator("[aria-current=step]")).to_contain_text("Being made")
 
+    owner.get_by_role("button", name="Scone").click()
     scone.get_by_role("button", name="Remove").click()
     scone.get_by_role("button", name="Remove Scone?").click()
     expect(shop.get_by_text("Everything is sold out")).to_be_visible()

@@ -1,0 +1,41 @@
+// An amount of which the page shows the consequences while it is typed: the change, or what the drawer lacks.
+
+import { useId } from "preact/hooks";
+import { numberIn } from "../../../web/parts/form";
+import { amountField, amountLimits, toMinor } from "./forms";
+
+/** In minor units. Undefined: it is no amount. */
+export function amountIn(typed: string): number | undefined {
+  const value = numberIn(typed, amountLimits());
+  return typeof value === "number" ? toMinor(value) : undefined;
+}
+
+export function AmountInput({
+  label,
+  typed,
+  onType,
+}: {
+  label: string;
+  typed: string;
+  onType: (typed: string) => void;
+}) {
+  const id = useId();
+  const isWrong = typed !== "" && amountIn(typed) === undefined;
+  return (
+    <div class="field amount-input">
+      <label for={id}>{amountField("", label).label}</label>
+      <input
+        id={id}
+        inputMode="decimal"
+        autocomplete="off"
+        value={typed}
+        aria-invalid={isWrong}
+        aria-describedby={`${id}-why`}
+        onInput={({ currentTarget }) => onType(currentTarget.value)}
+      />
+      <small id={`${id}-why`} class="refused">
+        {isWrong && numberIn(typed, amountLimits())}
+      </small>
+    </div>
+  );
+}

@@ -1,0 +1,116 @@
+// The basket at the counter: a new order, or the changes to one that is not made yet.
+
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { Act } from "../../../web/parts/act";
+import { notify } from "../../../web/parts/notices";
+import { Empty } from "../../../web/parts/shown";
+import { type Basket, corrected, type Line, type Product, requestOf, totalOf } from "./basket";
+import { BasketLines, wordsOf } from "./basket_parts";
+import { changeFor } from "./order_panel";
+import { type Order, send, settlement } from "./staff_orders";
+import { say } from "./staff_texts";
+import { type Payment, Tender, Total } from "./tender";
+
+export interface Draft {
+  readonly basket: Basket;
+  readonly note: string;
+  /** The order that it changes, and the version that was seen. */
+  readonly order?: Order;
+  readonly version?: string | undefined;
+  /** It stays as it is until the node has answered. */
+  readonly isSent?: boolean;
+}
+
+export const basketOf = (order?: Order): Basket =>
+  (order?.lines ?? []).map(line => ({ ...line, options: line.options.map(({ name }) => name) }));
+
+const keyOf = ({ productId, options }: Line) => JSON.stringify([productId, options.toSorted()]);
+
+// What the order had before keeps its price. All else follows the menu.
+function priced({ basket, order }: Draft, menu: readonly Product[]) {
+  const sold = basketOf(order);
+  const each = basket.map(line => {
+    const before = sold.find(one => keyOf(one) === keyOf(line));
+    return before ? { basket: [{ ...line, unitPrice: before.unitPrice }], corrections: [] } : corrected([line], menu);
+  });
+  return { basket: each.flatMap(one => one.basket), corrections: each.flatMap(one => one.corrections) };
+}
+
+interface Props {
+  readonly menu: readonly Product[];
+  readonly draft: Draft;
+  readonly offersProvider: boolean;
+  readonly onChange: (draft: Draft) => void;
+  /** Without an order: it was discarded. */
+  readonly onEnd: (order?: Order, instruction?: string) => void;
+}
+
+export function CounterBasket({ menu, draft, offersProvider, onChange, onEnd }: Props) {
+  const { order, note, version, isSent = false } = draft;
+  const { basket, corrections } = isSent ? { ...draft, corrections: [] } : priced(draft, menu);
+  useEffect(() => {
+    for (const words of new Set(corrections.map(wordsOf))) notify(words, "unknown");
+    if (corrections.length > 0) onChange({ ...draft, basket });
+  }, [corrections.length]);
+  const list = useRef<HTMLDivElement>(null);
+  useLayoutEffect(
+    () => void list.current?.querySelector("li:last-child")?.scrollIntoView({ block: "nearest" }),
+    [basket.length],
+  );
+
+  const amt = totalOf(basket);
+  const submit = async (path: string, more: object, instruction: string) => {
+    onChange({ ...draft, basket, isSent: true });
+    try {
+      onEnd(await send(path, { ...requestOf(basket), ...more }, version), instruction);
+    } catch (why) {
+      onChange({ ...draft, basket });
+      throw why;
+    }
+  };
+  const sell = (payment: Payment) =>
+    submit("/orders", { ...payment, note: note.trim() || undefined }, changeFor(payment, amt));
+  const difference = order ? settlement(order, order.amt - amt) : "";
+  const isEmpty = basket.length === 0;
+  return (
+    <>
+      <div class="title-bar">
+        <h2>{order ? say("amending", { number: order.pickupNumber ?? `#${order.id}` }) : say("newOrder")}</h2>
+        <button type="button" class="quiet" disabled={isSent || (isEmpty && !order)} onClick={() => onEnd()}>
+          {say(order ? "back" : "clear")}
+        </button>
+      </div>
+      <div class="scrolls" inert={isSent} ref={list}>
+        <BasketLines menu={menu} basket={basket} onChange={next => onChange({ ...draft, basket: next })} />
+        {isEmpty ? (
+          <Empty>{say("tapAProduct")}</Empty>
+        ) : (
+          <input
+            aria-label={say("note")}
+            placeholder={say("note")}
+            maxLength={200}
+            value={note}
+            onInput={({ currentTarget }) => onChange({ ...draft, note: currentTarget.value })}
+          />
+        )}
+      </div>
+      <Total amt={amt} />
+      <fieldset disabled={isSent || isEmpty}>
+        {order ? (
+          <div class="tender">
+            <output>{difference}</output>
+            <Act
+              kind="main"
+              disabled={order.paymentMethod === "Provider" && amt > order.amt}
+              onAct={() => submit(`/orders/${order.id}/amend`, { note: note.trim() }, difference)}
+            >
+              {say("saveChanges")}
+            </Act>
+          </div>
+        ) : (
+          <Tender key={amt} due={amt} offersProvider={offersProvider} onPay={sell} />
+        )}
+      </fieldset>
+    </>
+  );
+}

@@ -1,0 +1,51 @@
+// What the forms of owner and staff share. They show values as people type them, which is not how the node has them.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Conflict, type Edit, type Value } from "../../../web/core/edits";
+import type { Field } from "../../../web/parts/form";
+import { currency, minorUnitsOf } from "./in_shop";
+
+export const amountLimits = (code = currency()) => ({
+  min: 0,
+  max: 1e12 / minorUnitsOf(code),
+  step: 1 / minorUnitsOf(code),
+});
+
+/** People type 3.50, and the node counts cents. */
+export const toMinor = (typed: unknown, code = currency()) => Math.round(Number(typed ?? 0) * minorUnitsOf(code));
+export const toMajor = (amount: number, code = currency()) => amount / minorUnitsOf(code);
+
+export const amountField = (name: string, label: string, amount?: number, code = currency()): Field => ({
+  name,
+  label: code ? `${label} (${code})` : label,
+  kind: "number",
+  value: amount === undefined ? undefined : toMajor(amount, code),
+  ...amountLimits(code),
+});
+
+export const percent = { kind: "number", min: 0, max: 100, step: 0.001 } as const;
+
+/** The values of `fields` after the edits. Throws a Conflict where somebody else has changed an edited field. */
+export function withEdits(fields: readonly Field[], edits: readonly Edit[]): Record<string, Value> {
+  const values = Object.fromEntries(fields.map(({ name, value }) => [name, value === "" ? null : (value ?? null)]));
+  const both = edits
+    .map(edit => ({ ...edit, theirs: values[edit.name] ?? null }))
+    .filter(({ before, mine, theirs }) => (theirs ?? "") !== (before ?? "") && theirs !== mine);
+  if (both.length > 0) throw new Conflict(both);
+  for (const { name, mine } of edits) values[name] = mine;
+  return values;
+}
+
+/** For a field's `control`: its value, a setter, and the hidden input that it must draw. */
+export function useControl(name: string) {
+  const input = useRef<HTMLInputElement>(null);
+  const [value, show] = useState("");
+  useLayoutEffect(() => input.current?.addEventListener("put", () => show(input.current?.value ?? "")), []);
+  const set = (next: string) => {
+    if (!input.current) return;
+    input.current.value = next;
+    input.current.dispatchEvent(new Event("input", { bubbles: true }));
+    show(next);
+  };
+  return { value, set, hidden: <input type="hidden" name={name} ref={input} /> };
+}

@@ -1,0 +1,107 @@
+// The receipts of a day, the newest first. Each leads to its order, to print it again or to refund it.
+
+import { parseTime } from "../../../web/core/format";
+import { anyEventOf, useLoaded } from "../../../web/core/live";
+import { place, setQuery } from "../../../web/core/router";
+import { type Numbered, rowsOf } from "../../../web/core/rows";
+import { hasRole } from "../../../web/core/session";
+import { List, useRows } from "../../../web/parts/lists";
+import { Empty, Shown } from "../../../web/parts/shown";
+import { businessDay, clockTime } from "./counting";
+import { FailedRefunds } from "./failed_refunds";
+import { inShop, money, setUp, timeZone } from "./in_shop";
+import { OrderPanel } from "./order_panel";
+import { Detail, Panes } from "./panes";
+import type { components } from "./schema";
+import { say } from "./staff_texts";
+
+type Row = components["schemas"]["receipt"] & Numbered;
+
+const asked = (name: string) => place.value.query.get(name) ?? "";
+
+const Entry = ({
+  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, receiptNumber, kind, amt },
+}: {
+  row: Row;
+}) => (
+  <button
+    type="button"
+    class="entry"
+    aria-current={String(orderId) === asked("order")}
+    onClick={() => setQuery({ order: String(orderId) })}
+  >
+    <b class="entry-number">{pickupNumber}</b>
+    <span class="grows">
+      <span class="one-line">{lines.map(({ productName }) => productName).join(", ")}</span>
+      <small class="one-line">
+        {clockTime(parseTime(issuedAt), timeZone())} · {say(paymentMethod)} · {say(kind, { number: receiptNumber })}
+      </small>
+    </span>
+    <b class={kind === "Refund" ? "bad" : ""}>{money(amt)}</b>
+  </button>
+);
+
+function OfDay({ day }: { day: string }) {
+  const pickup = asked("pickup");
+  const finder = Number(pickup) ? `findByDayAndPickupNumber?pickupNumber=${Number(pickup)}&` : "findByDay?";
+  const found = useRows<Row>(`/receipts/search/${finder}day=${encodeURIComponent(day)}`, {
+    after: anyEventOf("order"),
+  });
+  return (
+    <>
+      <search class="receipt-search">
+        <label class="field">
+          {say("day")}
+          <input
+            type="date"
+            value={day}
+            onChange={({ currentTarget: { value } }) => value && setQuery({ day: value })}
+          />
+        </label>
+        <label class="field">
+          {say("pickupNumber")}
+          <input
+            type="search"
+            inputMode="numeric"
+            maxLength={6}
+            value={pickup}
+            onInput={({ currentTarget: { value } }) => setQuery({ pickup: value.replace(/\D/g, "") })}
+          />
+        </label>
+      </search>
+      <List of={found} empty={<Empty>{say(pickup ? "noSuchNumber" : "noReceipts")}</Empty>}>
+        <ul class="card entries">
+          {found.rows.map(row => (
+            <li key={row.id}>
+              <Entry row={row} />
+            </li>
+          ))}
+        </ul>
+      </List>
+    </>
+  );
+}
+
+export default inShop(() => {
+  // After the day was closed, receipts have a day that the clock has not reached.
+  const [newest, again] = useLoaded("/receipts?sort=created,desc&size=1", { after: anyEventOf("order") });
+  const dayOf = (answer: unknown) =>
+    rowsOf<Row>(answer)[0]?.day ?? businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
+  const id = Number(asked("order"));
+  const detail = id > 0 && (
+    <Detail key={id} title={say("orderNumber", { id })} onClose={() => setQuery({ order: undefined })}>
+      <OrderPanel id={id} showsReceipts />
+    </Detail>
+  );
+  return (
+    <div class="office stack">
+      {hasRole("manager") && <FailedRefunds />}
+      <Panes hint={say("chooseReceipt")} detail={detail}>
+        <h1>{say("receipts")}</h1>
+        <Shown of={newest} onRetry={again}>
+          {answer => <OfDay day={asked("day") || dayOf(answer)} />}
+        </Shown>
+      </Panes>
+    </div>
+  );
+});

@@ -1,0 +1,37 @@
+// Staff and owner mark a product as sold out, and sell it again.
+
+import { request } from "../../../web/core/node";
+import { Act } from "../../../web/parts/act";
+import type { Product } from "./basket";
+import { Picture } from "./basket_parts";
+import { money } from "./in_shop";
+import { say } from "./staff_texts";
+
+export const SoldOutButton = ({ product: { id, soldOut }, onChanged }: { product: Product; onChanged: () => void }) => (
+  <Act onAct={() => request("POST", `/products/${id}/availability`, { body: { soldOut: !soldOut } }).then(onChanged)}>
+    {say(soldOut ? "sellAgain" : "markSoldOut")}
+  </Act>
+);
+
+export const ProductEntry = ({ product }: { product: Product }) => (
+  <>
+    <Picture product={product} />
+    <span class="grows">
+      <b>{product.productName}</b> {product.soldOut && <span class="badge bad">{say("soldOut")}</span>}
+      <small class="one-line">
+        {[money(product.price), ...(product.options ?? []).map(({ name }) => name)].join(" · ")}
+      </small>
+    </span>
+  </>
+);
+
+export const SoldOutList = ({ menu, onChanged }: { menu: readonly Product[]; onChanged: () => void }) => (
+  <ul class="card entries">
+    {menu.map(product => (
+      <li key={product.id}>
+        <ProductEntry product={product} />
+        <SoldOutButton product={product} onChanged={onChanged} />
+      </li>
+    ))}
+  </ul>
+);

@@ -1,0 +1,36 @@
+// Orders as the staff place and change them.
+
+import { Problem, request } from "../../../web/core/node";
+import { language } from "../../../web/core/preferences";
+import { type Numbered, numbered } from "../../../web/core/rows";
+import { explained, Unsuccessful } from "../../../web/parts/notices";
+import { money } from "./in_shop";
+import type { Present } from "./present";
+import type { components } from "./schema";
+import { say } from "./staff_texts";
+
+export type Order = Present<components["schemas"]["order"]> & Numbered;
+
+const WAIT_S = 5; // for the receipt, or the provider's page
+
+/** The shop is closed. Staff may sell all the same. */
+export class OutsideHours extends Error {}
+
+/** Places an order, or takes one of its actions. The node words these refusals for people, in their language. */
+export async function send(path: string, body: object, ifMatch?: string): Promise<Order> {
+  const asked = request<Order>("POST", path, { body: { ...body, language: language.value }, waitS: WAIT_S, ifMatch });
+  try {
+    return numbered(await explained(asked, { stale: say("changedMeanwhile"), overloaded: say("notNow") }));
+  } catch (why) {
+    if (!(why instanceof Problem) || why.outcome !== "not-done" || ![409, 422].includes(why.status)) throw why;
+    throw why.field === "ignoreOpeningHours" ? new OutsideHours() : new Unsuccessful(why.message, "not-done");
+  }
+}
+
+/** What to do about money that goes back the way that the order was paid; below 0, about money that is still to be paid. */
+export function settlement({ status, paymentMethod }: Order, back: number): string {
+  if (status === "AwaitingPayment") return say("nothingPaid");
+  if (back === 0) return say("noDifference");
+  const way = paymentMethod && paymentMethod !== "Counter" ? paymentMethod : "Other";
+  return say(`${back > 0 ? "return" : "collect"}${way}`, { amt: money(Math.abs(back)) });
+}
