@@ -32,8 +32,9 @@ def people(tmp_path):
 @pytest.fixture
 def make_cafe(make_node, request, people):
     """The test's own requests are the manager's. `products` has the path of each product."""
-    def make(provider=None, **shop):
-        node = request.getfixturevalue("paying_node")(provider, people.settings) if provider else make_node(people.settings)
+    def make(provider=None, settings=None, **shop):
+        settings = {**people.settings, **(settings or {})}
+        node = request.getfixturevalue("paying_node")(provider, settings) if provider else make_node(settings)
         node.session.headers["Authorization"] = f"Bearer {people.token('manager')}"
         done(node.post("/shops", json={**SHOP, **shop}))
         node.products = {product["productName"]: done(node.post("/products", json=product)).headers["Location"] for product in MENU}
@@ -73,7 +74,9 @@ def test_she_orders_two_drinks_in_eight_taps_and_follows_them(make_cafe, visit, 
     expect(page.get_by_role("article", name="Refund receipt 2")).to_contain_text("Total-₩5,700")
     check_accessibility(page)
 
+    page.evaluate("() => { window.print = () => { window.wasPrinted = true; }; }")  # in place of the browser's dialog
     page.get_by_role("button", name="Print").first.tap()
+    assert page.evaluate("window.wasPrinted")
     widths = re.findall(rb"/MediaBox \[0 0 ([\d.]+)", page.pdf(prefer_css_page_size=True))
     assert [round(float(points) / 72 * 25.4) for points in widths] == [80]
     page.emulate_media(media="print")
@@ -161,6 +164,22 @@ def test_an_empty_basket_and_a_closed_shop_are_explained_in_korean(make_cafe, vi
     done(cafe.post("/shops", json=SHOP))
     order_button(page).tap()
     expect(heading(page)).to_have_text("결제를 기다리고 있어요")
+
+
+def test_a_bad_address_and_too_many_unpaid_orders_are_explained(make_cafe, visit):
+    cafe = make_cafe(settings={"guests.unpaidPerAddressMax": 1})
+    page = visit(cafe, "shop", **TOUCH)
+    choose(page, "Scone")
+    basket_button(page).tap()
+    page.get_by_label("E-mail").fill("mina@nowhere")
+    order_button(page).tap()
+    expect(page.get_by_role("alert")).to_contain_text("Please check your e-mail address")
+    page.get_by_label("E-mail").fill("mina@example.com")
+    order_button(page).tap()
+    page.get_by_role("link", name="Back to the menu").tap()
+    order(page, ("Latte",))
+    expect(page.get_by_role("alert")).to_contain_text("Too many")
+    assert total(cafe, "orders") == 1
 
 
 def test_an_order_whose_answer_was_lost_is_found_after_a_reload(make_cafe, visit):
