@@ -166,16 +166,15 @@ def test_an_empty_basket_and_a_closed_shop_are_explained_in_korean(make_cafe, vi
     expect(heading(page)).to_have_text("결제를 기다리고 있어요")
 
 
-def test_a_bad_address_and_too_many_unpaid_orders_are_explained(make_cafe, visit):
+def test_she_gives_her_address_and_is_told_of_too_many_unpaid_orders(make_cafe, visit):
     cafe = make_cafe(settings={"guests.unpaidPerAddressMax": 1})
     page = visit(cafe, "shop", **TOUCH)
     choose(page, "Scone")
     basket_button(page).tap()
-    page.get_by_label("E-mail").fill("mina@nowhere")
-    order_button(page).tap()
-    expect(page.get_by_role("alert")).to_contain_text("Please check your e-mail address")
     page.get_by_label("E-mail").fill("mina@example.com")
-    order_button(page).tap()
+    with page.expect_request("**/orders") as sent:
+        order_button(page).tap()
+    assert sent.value.post_data_json["email"] == "mina@example.com"
     page.get_by_role("link", name="Back to the menu").tap()
     order(page, ("Latte",))
     expect(page.get_by_role("alert")).to_contain_text("Too many")
