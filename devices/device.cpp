@@ -41,6 +41,8 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
   if (c.history.empty()) return rejection::conflict("Devices are off; start the node with security.devices=true.");
   if (!c.is_owner_link && std::ranges::count(roles_in(*g.settings), c.role) == 0)
     return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
+  if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
+    return rejection::invalid("key", "Field 'key' is the published example; send random digits.");
   const auto expiry_ms = g.setting<std::int64_t>(expiry_setting);
   return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, key_digest{c.link_digest})
       .then_after(expiry_timer, std::chrono::milliseconds(expiry_ms), expire_device_link{});

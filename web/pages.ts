@@ -36,10 +36,14 @@ export interface SystemPages {
   readonly pages: readonly Page[];
   /** A hook. It reads nothing unless `isNeeded`. Undefined: there is no storefront. */
   readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
+  /** What the Devices page calls the system's roles. */
+  readonly roleNames?: Readonly<Record<string, () => string>>;
 }
 
 /** Those of behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
 export const pagesOfSystem: readonly Page[] = ofSystems[systemName]?.pages ?? [];
+
+export const roleNames = ofSystems[systemName]?.roleNames ?? {};
 
 export const useStorefront = ofSystems[systemName]?.useStorefront ?? (() => undefined);
 

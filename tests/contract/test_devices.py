@@ -65,6 +65,8 @@ def test_a_link_works_once_for_its_role_and_no_key_is_stored(make_node):
     assert tablet.get("/drinks", headers={"Cookie": ""}).status_code == 401  # on the same connection
     assert tablet.post("/devices", json={"name": "Mine", "role": "manager", "key": "0" * 32}).status_code == 403
     assert owner.post("/devices", json={"name": "Weak", "role": "manager", "key": "1234"}).json()["field"] == "key"
+    examples = owner.get("/openapi.json").json()["paths"]["/devices"]["post"]["requestBody"]["content"]["application/json"]["examples"]
+    assert "published example" in owner.post("/devices", json=examples["invite_device"]["value"]).json()["detail"]
     assert owner.post("/orders", json=order_body(), headers={"Crema-Page": None}).status_code == 403
 
     node.restart()

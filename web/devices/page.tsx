@@ -9,7 +9,7 @@ import { language } from "../core/preferences";
 import { href } from "../core/router";
 import { numbered, readAll } from "../core/rows";
 import { session, signOut } from "../core/session";
-import { pagesOfSystem } from "../pages";
+import { roleNames } from "../pages";
 import { Sure } from "../parts/act";
 import { type Field, Form, type Values } from "../parts/form";
 import { QrCode } from "../parts/qr_code";
@@ -26,12 +26,7 @@ interface Device {
   readonly signedInAt: string | null;
 }
 
-/** A role of the system is explained by the pages that it opens. */
-function describeRole(role: string): string {
-  if (role === "manager") return say("manager");
-  const titles = pagesOfSystem.filter(page => !page.unlisted && page.roles?.includes(role)).map(page => page.title());
-  return titles.length > 0 ? `${role}: ${titles.join(", ")}` : role;
-}
+const describeRole = (role: string) => (role === "manager" ? say("manager") : (roleNames[role]?.() ?? role));
 
 function Link({ device, url }: { device: Device; url: string }) {
   const title = say("linkFor", { name: device.name });

@@ -12,5 +12,12 @@ export const devicePages: readonly Page[] = [
       return !session.value?.deviceRoles;
     },
   },
-  { path: "join", title: () => say("joinTitle"), load: () => import("./join"), unlisted: true, isPublic: () => true },
+  {
+    path: "join",
+    title: () => say("joinTitle"),
+    load: () => import("./join"),
+    unlisted: true,
+    frame: "compact",
+    isPublic: () => true,
+  },
 ];

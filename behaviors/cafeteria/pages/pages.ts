@@ -6,6 +6,7 @@ import { isCafe } from "./in_shop";
 import { say } from "./texts";
 
 export { useStorefront } from "./in_shop";
+export { roleNames } from "./roles";
 
 const customers = ["customer", "manager"];
 const staff = ["barista", "manager"];
