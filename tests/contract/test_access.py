@@ -17,8 +17,8 @@ from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, or
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
 
-SYSTEMS = {"cafeteria": {"customer", "barista"}, "hotel": {"guest", "host"}, "rewards": {"customer"}, "breakfast": {"customer", "rider"},
-           "preorder": {"customer"}}
+SYSTEMS = {"cafeteria": {"customer", "barista", "display", "anonymous"}, "hotel": {"guest", "host"}, "rewards": {"customer"},
+           "breakfast": {"customer", "rider"}, "preorder": {"customer"}}
 MINE, OTHERS = "01011111111", "01022222222"
 
 
@@ -268,6 +268,8 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     manager = Caller(node, token("manager"))
     for method, path, body in SAMPLES[system].requests:
         wait_until(lambda: manager.request(method, path, json=body).ok, what=f"{method} {path}")
+    if system == "cafeteria":
+        assert manager.post("/pictures", json={"dataUrl": "data:image/png;base64,iVBORw0KGgo="}).ok
     operator = Caller(node, token("operator"))
     wait_until(lambda: not any(c["outbox"] for c in operator.get("/actuator/contexts").json()), what="nothing is under way")
     permissions = operator.get("/actuator/permissions").json()["collections"]
@@ -276,13 +278,15 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     for collection in unused_collections(operator):
         assert not permissions.pop(collection), "only managers may use it"
     for collection, grants in permissions.items():
+        words = {what for grant in grants for what in grant["may"]}
+        if not (changes := list(changes_of(paths.get(f"/{collection}/{{id}}", {}), words))):
+            continue
         wait_until(lambda: manager.get(f"/{collection}/1").ok, what=f"a row in /{collection}")
         row = {name: value for name, value in manager.get(f"/{collection}/1").json().items() if name != "_links"}
         own = {grant["own"]: 1 for grant in grants if "own" in grant}  # of a field that is not shown: the row's number
         own.update({name: row[name] for name in own if name in row})
-        words = {what for grant in grants for what in grant["may"]}
         persons = ({}, {name: 987654 for name in own}, own)
-        for method, body, what in changes_of(paths.get(f"/{collection}/{{id}}", {}), words):
+        for method, body, what in changes:
             for role in SYSTEMS[system] | {"nobody", "operator"}:
                 for claims in persons:
                     if any(g["role"] == role and what in g["may"] and ("own" not in g or claims.get(g["own"]) == own[g["own"]]) for g in grants):
@@ -293,6 +297,22 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
                     tried += 1
         assert manager.get(f"/{collection}/1").json() | {"_links": 0} == row | {"_links": 0}
     assert tried > 0
+
+
+def test_money_is_handled_by_staff_and_given_back_by_managers(serve, token):
+    node = serve()
+    manager = Caller(node, token("manager"))
+    assert manager.post("/products", json={"productName": "coffee", "price": 500}).ok
+    basket = {"lines": [{"productId": 1, "qty": 1}], "amt": 500}
+    assert manager.post("/orders", json={**basket, "phoneNumber": MINE, "paymentMethod": "Cash"}).ok
+    day = wait_until(lambda: manager.get("/tills/1").json().get("day"))
+    of_managers = {"/orders/1/refund": {"reason": "cold"}, "/tills/1/close": {"day": day, "cashCounted": 0}}
+    of_staff = {"/orders/1/pay": {"paymentMethod": "Cash", "amt": 500}, "/orders/1/amend": basket, "/orders/1/void": {},
+                "/products/1/availability": {"soldOut": True}}
+    for role, allowed in (("customer", {}), ("display", {}), ("barista", of_staff), ("manager", of_staff | of_managers)):
+        caller = Caller(node, token(role, phoneNumber=MINE))
+        for path, body in (of_staff | of_managers).items():
+            assert caller.post(path, json=body).status_code in ((200, 409) if path in allowed else (403, 404)), (role, path)
 
 
 def test_operators_and_probes(serve, token):
@@ -468,7 +488,7 @@ def test_a_machine_comes_with_a_key_until_it_is_replaced(make_node, tmp_path):
     first = key()
     node = make_node({"security.machinesFile": machines})
     assert Caller(node, first).get("/drinks").status_code == 200
-    assert Caller(node, first).post("/orders", json=order_body(MINE)).status_code == 403
+    assert Caller(node, first).get("/payments").status_code == 403
     assert Caller(node).get("/drinks").status_code == Caller(node, first + "0").get("/drinks").status_code == 401
 
     second = key()
@@ -514,7 +534,7 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
     node = serve(**{"security.permissionsFile": file})
     collections = Caller(node, token("operator")).get("/actuator/permissions").json()["collections"]
     assert collections["drinks"] == json.loads(file.read_text())["drinks"]
-    assert {grant["role"] for grant in collections["orders"]} == {"customer", "barista"}
+    assert {grant["role"] for grant in collections["orders"]} == {"customer", "barista", "anonymous"}
     mine = Caller(node, token("customer", phoneNumber=MINE))
     mine.post("/orders", json=order_body(MINE))
     wait_until(lambda: mine.get("/drinks/1").status_code == 200, what="her drink")

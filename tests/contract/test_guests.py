@@ -1,16 +1,26 @@
-"""Guests on real connections: their streams, and their limits behind a proxy. The rules for rows are in tests/http/guests_test.cpp."""
+"""Guests on real connections: their orders, their streams, and their limits behind a proxy."""
 
 import json
 import secrets
 
 import pytest
 
-from crema import drink_of, order_body, set_status, wait_until
+from cluster import Cluster, answered
+from crema import drink_of, id_of, order_body, set_status, wait_until
 from people import People
+
+CAFE = {"name": "Corner", "currency": "KRW", "timeZone": "Asia/Seoul"}
 
 
 def guest(address="192.0.2.1"):
     return {"Crema-Guest-Key": secrets.token_hex(16), "X-Forwarded-For": address}
+
+
+def open_cafe(node):
+    """Returns a basket."""
+    assert answered(lambda: node.post("/shops", json=CAFE)).ok
+    product = answered(lambda: node.post("/products", json={"productName": "Latte", "price": 4500}))
+    return {"lines": [{"productId": id_of(product.headers["Location"]), "qty": 1}], "amt": 4500}
 
 
 @pytest.fixture
@@ -48,3 +58,49 @@ def test_streams_count_by_address_and_leave_room_for_staff(serve, proxy, expecte
     senders = [guest(), guest(), guest(), guest("192.0.2.2"), guest("192.0.2.3"), {}]
     streams = [node.get("/mypages/1/events?follow=true", headers=headers, stream=True) for headers in senders]
     assert [stream.status_code for stream in streams] == expected
+
+
+@pytest.mark.parametrize("has_tokens", [True, False])
+def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens):
+    people = People(tmp_path)
+    node = make_node({**(people.settings if has_tokens else {}), "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
+    node.session.headers["Authorization"] = "Bearer " + people.token("manager")
+    hers, his, basket = guest(), guest(), open_cafe(node)
+    assert node.get("/products", headers=hers).ok
+    assert node.post("/orders", json=order_body(product="Latte", qty=1, amt=4500), headers=hers).status_code == 403
+    for of_staff in ({"paymentMethod": "Cash"}, {"phoneNumber": "01012345678"}):
+        assert node.post("/orders", json=basket | of_staff, headers=hers).status_code == 422, of_staff
+
+    once = {"Idempotency-Key": "once"}
+    number = id_of(node.post("/orders", json=basket, headers=hers | once).headers["Location"])
+    again = node.post("/orders", json=basket, headers=hers | once | {"X-Forwarded-For": "192.0.2.9"})
+    assert (id_of(again.headers["Location"]), again.headers["Idempotency-Replayed"]) == (number, "true")
+    assert node.post("/orders", json=basket, headers=his | once).status_code == 409
+    assert node.post("/orders", json=basket, headers=guest("192.0.2.2")).status_code == 201
+
+    wait_until(lambda: node.get(f"/mypages/{number}").ok)
+    for path in (f"/{collection}/{number}{end}" for collection in ("orders", "mypages") for end in ("", "/events")):
+        assert [node.get(path, headers=who).status_code for who in (hers, his)] == [200, 404], path
+    for path in ("/orders/search/findByStatus?status=AwaitingPayment", "/drinks", "/receipts", "/events?context=order", f"/orders/{number}/trace"):
+        assert node.get(path, headers=hers).status_code == 403, path
+    assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": 4500}, headers=hers).status_code == 403
+    assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (his, hers)] == [404, 200]
+    assert node.post("/shops", json={**CAFE, "openingHours": []}).ok
+    assert node.post("/orders", json=basket | {"ignoreOpeningHours": True}, headers=guest("192.0.2.3")).status_code == 409
+
+
+def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1})
+    try:
+        nodes = list(cluster.start().nodes.values())
+        basket = open_cafe(nodes[0])
+        for node in nodes:
+            hers = guest()
+            number = id_of(answered(lambda: node.post("/orders", json=basket, headers=hers)).headers["Location"])
+            wait_until(lambda: node.get(f"/mypages/{number}", headers=hers).ok)
+            rows = map(json.loads, filter(None, node.lines(f"/mypages/{number}/events?follow=true", headers=hers)))
+            assert next(rows)["status"] == "AwaitingPayment"
+            assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]
+            assert any(row["status"] == "OrderCanceled" for row in rows)
+    finally:
+        cluster.end()
