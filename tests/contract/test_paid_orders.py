@@ -1,4 +1,4 @@
-"""The cafeteria with a payment provider, as a client sees it (docs/cafe.md)."""
+"""The cafeteria with a payment provider, as a client sees it (docs/cafe-api.md)."""
 
 import pytest
 
