@@ -2,6 +2,8 @@
 
 import csv
 import io
+from datetime import datetime
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -25,7 +27,7 @@ def test_all_rows_of_a_collection_come_however_long_it_is(make_node, phone, page
     assert answer.headers["Content-Disposition"] == 'attachment; filename="orders.csv"'
     rows = rows_in(answer)
     assert [(int(row["id"]), int(row["amt"])) for row in rows] == [(order, 100 + n) for n, order in sorted(enumerate(orders), key=lambda o: o[1])]
-    assert list(rows[0]) == ["id", "phoneNumber", "productName", "qty", "amt", "createTime", "status"]
+    assert list(rows[0]) == ["id", "phoneNumber", "productName", "qty", "amt", "createTime", "status", "currency"]
     found = rows_in(fresh.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))
     assert [int(row["id"]) for row in found] == sorted(orders[1::2])
     wait_until(lambda: len(rows_in(fresh.get("/mypages", headers=CSV))) == 10, what="the view")
@@ -52,7 +54,7 @@ def test_a_page_has_the_rows_that_it_has_as_json(node, phone):
 
 def test_nothing_found_is_a_line_of_names(node):
     answer = node.get("/orders/search/findByPhoneNumber?phoneNumber=0", headers=CSV)
-    assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status\r\n"
+    assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status,currency\r\n"
 
 
 def test_a_refused_question_is_a_problem_and_no_file(node):
@@ -64,3 +66,14 @@ def test_what_a_customer_typed_is_no_formula(node, phone):
     place(node, phone, product='=HYPERLINK("http://evil.example","coffee")')
     [row] = rows_in(node.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))
     assert row["productName"] == '\'=HYPERLINK("http://evil.example","coffee")'
+
+
+@pytest.mark.parametrize("shop, amt, currency, zone", [({}, "1.250", "KWD", "Asia/Kuwait"),
+                                                       ({"currency": "EUR", "timeZone": "Europe/Berlin"}, "12.50", "EUR", "Europe/Berlin")])
+def test_amounts_and_times_are_those_of_the_shop_or_else_of_the_settings(make_node, shop, amt, currency, zone):
+    node = make_node({"shop.currency": "KWD", "shop.timeZone": "Asia/Kuwait"})
+    assert node.post("/shops", json=shop).ok
+    created = datetime.fromisoformat(node.get(f"/orders/{place(node, '01012345678', amt=1250)}").json()["createTime"])
+    [row] = rows_in(node.get("/orders", headers=CSV))
+    assert (row["amt"], row["currency"], row["phoneNumber"]) == (amt, currency, '="01012345678"')
+    assert row["createTime"] == f"{created.astimezone(ZoneInfo(zone)):%Y-%m-%dT%H:%M:%S}"

@@ -9,6 +9,7 @@ from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import AuthResult
 
 from crema import drink_of, free_port, order_body, place, run, set_status, wait_until
+from samples import sell_to_a_guest
 from test_webhook import make_certificate
 
 
@@ -57,6 +58,18 @@ def test_a_customer_is_written_to_in_her_language_and_nobody_reads_her_address(p
     assert not any("kim@" in node.get(path).text for path in ("/orders", "/drinks", "/events", "/orders/1/trace"))
     place(node, "01044445555")
     logged(node, "01044445555")  # who gave no address
+
+
+def test_a_guest_gets_her_receipt_by_mail_where_customers_get_kakaotalk_messages(post_office, tmp_path):
+    key = tmp_path / "kakao.key"
+    key.touch(0o600)
+    key.write_text("a-secret-key")
+    box, node = post_office({"notify.adapter": "kakaotalk", "kakaotalk.url": f"http://127.0.0.1:{free_port()}", "kakaotalk.secretKeyFile": key,
+                             "kakaotalk.appKey": "app", "kakaotalk.senderKey": "sender"})
+    sell_to_a_guest(node, email="kim@example.com")
+    [mail] = wait_until(lambda: box.mails, what="the receipt")
+    assert mail["To"] == "kim@example.com" and "coffee" in mail.get_content()
+    assert node.get("/actuator/calls").json()["calls"] == []
 
 
 def test_a_busy_server_gets_the_same_mail_again_and_an_unknown_mailbox_is_a_dead_letter(post_office):

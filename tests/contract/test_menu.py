@@ -62,7 +62,8 @@ def test_the_report_adds_up_the_whole_shop(node):
     orders = [place(node, f"0103000000{n}", product="=cake", qty=2, amt=10**6) for n in range(6)]
     assert set_status(node, f"/orders/{orders[0]}", "OrderCanceled").ok
     month = node.get(f"/orders/{orders[0]}").json()["createTime"][:7].replace("-", "")
-    cake = {"id": 1, "yyyymm": month, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": 5 * 10**6, "cancels": 1}
+    cake = {"id": 1, "yyyymm": month, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": 5 * 10**6, "cancels": 1,
+            "refunds": 10**6, "tax": 0}
     wait_until(lambda: node.get(f"{SUMS}/sumOfMonthByProduct?yyyymm={month}&sort=sumAmt,desc&size=1").json() == [cake], what="the best product")
 
     def sales():

@@ -12,7 +12,7 @@ JSON = "application/json;charset=UTF-8"
 TIME = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+0000$")
 COLLECTIONS = {"orders", "payments", "drinks", "sales", "salePages", "orderinfos", "mypages"}
 FINDERS = {
-    "orders": {"findByPhoneNumber"},
+    "orders": {"findByPhoneNumber", "findByStatus"},
     "payments": {"findByOrderId"},
     "drinks": {"findByOrderId", "findByStatus"},
     "sales": {"findByPhoneNumberAndYyyymm"},

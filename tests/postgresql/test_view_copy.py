@@ -26,8 +26,12 @@ def copied(node, deadline_s=30):
     wait_until(state, deadline_s, "the copy")
 
 
-def comparable(value):
-    """Times as both write them, to the second."""
+def comparable(value, told):
+    """Only the members that the node has told, as the copy has hidden ones too. Times as both write them, to the second."""
+    if isinstance(value, list):
+        return [comparable(*items) for items in zip(value, told, strict=True)]
+    if isinstance(value, dict):
+        return {name: comparable(value[name], told[name]) for name in told}
     return value[:19] if isinstance(value, str) and re.match(r"\d{4}-\d\d-\d\dT", value) else value
 
 
@@ -42,8 +46,8 @@ def test_each_view_has_the_rows_that_the_node_answers(make_node, database, syste
     for name in views:
         stored = {row["id"]: row for row in database.ask(f'SELECT * FROM "{system}"."{column(name)}"')}
         for number, row in all_rows(node, name):
-            told = {field: comparable(value) for field, value in row.items() if field not in ("_links", "id")}
-            assert {field: comparable(stored[number][column(field)]) for field in told} == told
+            told = {field: comparable(value, value) for field, value in row.items() if field not in ("_links", "id")}
+            assert {field: comparable(stored[number][column(field)], row[field]) for field in told} == told
     assert len(database.ask(f"SELECT * FROM {system}.events")) == len(all_events(node))
 
 

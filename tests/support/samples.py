@@ -14,6 +14,30 @@ class System:
     settings: dict = field(default_factory=dict)
     rules: list = field(default_factory=list)  # operations with a rule that no schema can tell, so that 422 is an answer to a valid body
     changes: list = field(default_factory=list)  # (method, path, change): of resources that were read whole, and are sent whole
+    then: object = lambda node: None  # after `requests`, for what depends on answers
+
+
+BASKET = {"lines": [{"productId": 1, "qty": 2}], "amt": 1000}
+GUEST = {"Crema-Guest-Key": "0123456789abcdef" * 2}
+
+
+def sell_to_a_guest(node, **more):
+    """Names the café. A guest orders two coffees, and pays at the counter. Returns the path of the order."""
+    assert node.post("/shops", json={"name": "Crema", "timeZone": "UTC", "currency": "KRW", "taxRate": 10}).ok
+    assert node.get("/products/1").ok or node.post("/products", json={"productName": "coffee", "price": 500}).ok
+    placed = node.post("/orders", json={**BASKET, **more}, headers=GUEST)
+    assert placed.ok, placed.text
+    path = placed.headers["Location"].removeprefix(node.base)
+    assert node.post(f"{path}/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok
+    wait_until(lambda: node.get(path.replace("orders", "drinks")).ok, what="the drink")
+    return path
+
+
+def a_day_in_a_cafe(node):
+    assert node.post("/pictures", json={"dataUrl": "data:image/png;base64,iVBORw0KGgo="}).ok
+    day = node.get(sell_to_a_guest(node)).json()["day"]
+    assert node.post("/orders", json=BASKET, headers=GUEST).ok  # stays unpaid
+    assert node.post("/tills/1/close", json={"day": day, "cashCounted": 900}).ok
 
 
 SYSTEMS = {
@@ -21,8 +45,11 @@ SYSTEMS = {
         ("POST", "/shops", {"timeZone": "UTC", "currency": "KRW"}),
         ("POST", "/products", {"productName": "coffee", "price": 500}),
         ("POST", "/orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
-    ], rules=["postOrders", "postShops"],  # the menu, and what phone numbers, time zones and currencies there are
-       changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"})]),
+    ], then=a_day_in_a_cafe,
+       # The menu, the order's amount and lines, and what phone numbers, time zones and currencies there are.
+       rules=["postOrders", "postShops", "postProducts", "patchProductsById", "postOrdersByIdPay", "postOrdersByIdAmend", "postOrdersByIdRefund"],
+       changes=[("PATCH", "/drinks/1", {"status": "Receipted"}), ("PATCH", "/drinks/1", {"status": "Made"}),
+                ("PATCH", "/drinks/2", {"status": "Receipted"}), ("PATCH", "/products/1", {"position": 3})]),
     "rewards": System([
         ("POST", "/missions", {"customerId": 11, "status": "Achieved"}),
         ("PATCH", "/wallets/1", {"status": "Exchanged"}),
@@ -46,13 +73,18 @@ SYSTEMS = {
 
 
 class Sample:
-    def __init__(self, node):
+    def __init__(self, node, takes_examples=False):
+        """takes_examples: it has no menu and is no café, so any order is taken, and any product is new. Some collections stay empty."""
         self.node = node
         for method, path, body in SYSTEMS[node.system].requests:
             wait_until(lambda: self._done(method, path, body), what=f"{method} {path}")
         self.document = node.get("/openapi.json").json()
         self.unused = unused_collections(node)
         self.collections = sorted(node.get("/profile").json()["_links"].keys() - {"self"} - self.unused)
+        if takes_examples:
+            assert "products" not in self.collections or node.delete("/products/1").ok
+            return
+        SYSTEMS[node.system].then(node)
         for name in self.collections:
             wait_until(lambda: self.rows(name), what=f"a row in /{name}")
 
@@ -61,12 +93,6 @@ class Sample:
         answer = self.node.request(method, path, json=body)
         assert answer.ok or answer.status_code == 404, answer.text
         return answer.ok
-
-    def without_menu(self):
-        """So that any order is taken, and any product is new."""
-        if "products" in self.collections:
-            assert self.node.delete("/products/1").ok
-        return self
 
     def rows(self, collection):
         return self.node.get(f"/{collection}").json()["_embedded"][collection]

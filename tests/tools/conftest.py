@@ -33,10 +33,10 @@ def make_sample(tmp_path_factory):
     """Nodes of a system, with rows in every collection."""
     made = []
 
-    def make(system):
+    def make(system, **options):
         node = Node(tmp_path_factory.mktemp(system), {**SETTINGS, **SYSTEMS[system].settings}, system=system).start()
         made.append(node)
-        return Sample(node)
+        return Sample(node, **options)
 
     yield make
     for node in made:

@@ -55,6 +55,7 @@ def parameters_for(sample, path, item):
     if path.startswith(("/actuator/faults", "/actuator/cluster", "/problems/", "/session/")):
         return None
     needed = [resolved(sample.document, p) for p in item.get("parameters", []) + item["get"].get("parameters", [])]
+    values |= {p["name"]: p["schema"]["enum"][0] for p in needed if "enum" in p["schema"]}  # a finder may not take the row's status
     return {p["name"]: {**row, **values}[p["name"]] for p in needed if p["required"]}
 
 

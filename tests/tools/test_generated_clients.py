@@ -14,7 +14,7 @@ PROGRAMS = HERE / "generated"
 
 @pytest.fixture(scope="module")
 def shop(make_sample):
-    return make_sample("cafeteria").without_menu().node
+    return make_sample("cafeteria", takes_examples=True).node
 
 
 def program_of(name):

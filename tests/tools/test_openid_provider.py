@@ -12,7 +12,7 @@ import pytest
 import requests
 
 from browser import Browser
-from crema import ANSWER_DEADLINE_S, Node, free_port, order_body, run, wait_until
+from crema import ANSWER_DEADLINE_S, Node, free_port, run, wait_until
 from tools import HERE, TOOLS
 
 
@@ -108,7 +108,7 @@ def test_somebody_signs_in_by_a_browser_and_out_again(serve):
     assert who.pop("until").endswith("Z")
     assert who == {"asks": True, "signedIn": True, "name": "kim of the counter", "roles": ["barista"], "own": {}}
     assert browser.get("/drinks").status_code == 200
-    assert browser.post("/orders", json=order_body()).status_code == 403  # a barista may not
+    assert browser.get("/sales").status_code == 403  # a barista may not
 
     token = browser.cookie()
     assert browser.request("DELETE", "/session").status_code == 204

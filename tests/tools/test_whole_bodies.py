@@ -11,6 +11,7 @@ from tools import run_node
 
 def schema_of(document, operation):
     schema = operation["requestBody"]["content"]["application/json"]["schema"]
+    schema = schema.get("anyOf", [schema])[0]  # the plain form
     return document["components"]["schemas"][schema["$ref"].rsplit("/", 1)[1]]
 
 
@@ -31,7 +32,7 @@ def test_ketting_changes_what_it_has_read(sample):
 
 def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample, make_sample):
     """As Spring's EntityModel and the generated front ends of the original services send it."""
-    sample = make_sample(sample.node.system).without_menu()
+    sample = make_sample(sample.node.system, takes_examples=True)
     for path, schema in commands(sample):
         nulls = {name: None for name, property in schema["properties"].items() if property.get("readOnly")}
         answer = sample.node.post(path, json={**nulls, **schema["examples"][0], "_links": {}})

@@ -121,7 +121,7 @@ def test_a_circuit_opens(terminal):
     terminal.upgrade(block("Circuit breaker"))
     figures = terminal.siege()
     assert figures["failed_transactions"] > 5 * figures["transactions"] > 0
-    assert terminal.type("kubectl exec crema-0 -- crema books").count("  balanced  ") == 4
+    assert terminal.type("kubectl exec crema-0 -- crema books").count("  balanced  ") == 5
 
 
 def test_nobody_notices_an_update(terminal):
