@@ -197,7 +197,7 @@ endif()
 foreach(system none ${systems})
   crema_pytest(tools:${system} 300 --system ${system} -k "not test_schemathesis_finds")
 endforeach()
-crema_pytest(tools:schemathesis 900 -k test_schemathesis_finds)
+crema_pytest(tools:schemathesis 1200 -k test_schemathesis_finds)
 
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")

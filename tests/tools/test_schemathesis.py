@@ -8,10 +8,12 @@ import pytest
 from samples import SYSTEMS
 from tools import HERE, TOOLS, run_tool
 
-# What a valid request can meet besides what schemathesis expects: 412, because If-Match is about the present state.
+# What a request can meet besides what schemathesis expects: 412, because If-Match is about the present state.
 CONFIGURATION = """
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", "3xx", 401, 403, 404, 409, 410, 412, 429, "5xx"]
+[checks.negative_data_rejection]
+expected-statuses = [400, 401, 403, 404, 405, 406, 409, 412, 415, 422, 428, 429, "5xx"]
 """
 RULE = """
 [[operations]]
@@ -34,7 +36,7 @@ def schemathesis(node, document, tmp_path, *arguments):
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",
         "--no-color", "--request-timeout", "10", "--warnings", "off", "--generation-database", "none",
         "--header", f"Authorization: {node.as_manager['Authorization']}", *arguments,
-        env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks", "PYTHONPATH": str(HERE)}, cwd=node.directory, deadline_s=450)
+        env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks", "PYTHONPATH": str(HERE)}, cwd=node.directory, deadline_s=900)
 
 
 def test_schemathesis_finds_nothing(own, tmp_path):

@@ -66,6 +66,17 @@ def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_acce
     check_accessibility(page)
 
 
+def test_another_form_of_a_create_is_chosen(make_node, visit):
+    node = make_node()
+    assert node.post("/products", json={"productName": "latte", "price": 500}).ok
+    page = visit(node, "console/data/orders/new")
+    page.get_by_label("Command").select_option("place_basket")
+    fill(page, {"lines[0].productId": 1, "lines[0].qty": 2, "amt": 1000})
+    page.get_by_role("button", name="New order").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Data / orders / 1")
+    assert node.get("/orders/1").json()["lines"][0]["productName"] == "latte"
+
+
 def test_what_is_refused_is_shown_at_its_field(node, visit, phone):
     page = visit(node, "console/data/orders/new")
     fill(page, {"phoneNumber": phone, "productName": "coffee", "qty": 2, "amt": 1000})
