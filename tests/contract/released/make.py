@@ -26,7 +26,7 @@ def main(version):
         with tempfile.TemporaryDirectory() as directory:
             node = Node(directory, {**SETTINGS, **SMALL, **sample.settings}, system=system).start()
             Sample(node)
-            assert system != "cafeteria" or node.post("/orders/3/void").ok  # an unpaid order waits for its expiry
+            assert system != "cafeteria" or node.post("/orders/3/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok  # ends its timer
             nothing_under_way(node)
             events = all_events(node)
             node.kill9()
