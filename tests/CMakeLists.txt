@@ -183,7 +183,7 @@ if(CREMA_WEB)
   set(everyday "test_welcome or test_cafeteria or test_intents")
   crema_pytest(web:everyday 700 ${pages_of_systems} -m "not drill" -k ${everyday})
   crema_pytest(web:systems 900 ${pages_of_systems} -m "not drill" -k "_pages.py and not (test_whole_day or ${everyday})")
-  crema_pytest(web:day 1800 ${pages_of_systems} -k test_whole_day)
+  crema_pytest(web:day 1500 ${pages_of_systems} -k test_whole_day)
   crema_pytest(web:freshness 900 -m "not drill" -k test_freshness)
   crema_pytest(web:console 900 -m "not drill" -k "not (_pages.py or test_freshness or ${everyday})")
   # Chromium gives up its requests when the machine gets or loses a network address (ERR_NETWORK_CHANGED). These suites add some.

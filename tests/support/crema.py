@@ -306,7 +306,7 @@ def books_balance(node, deadline_s=60):
     """Waits until all that must agree does, and returns the books by name. A broken one fails at once."""
 
     def balanced():
-        answer = node.get("/actuator/books")
+        answer = node.get("/actuator/books", headers=node.as_manager)
         told = answer.json()
         assert told["status"] != "broken", told
         return "Crema-Missing-Shards" not in answer.headers and told["status"] == "balanced" and told["behind"] == 0 and told["books"]

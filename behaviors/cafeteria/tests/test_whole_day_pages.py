@@ -235,7 +235,7 @@ def expect_figures(page, figures):
         expect(staff.figure(page, name)).to_have_text(f"₩{won:,}")
 
 
-@pytest.mark.parametrize("orders", [20, 200])
+@pytest.mark.parametrize("orders", [20, pytest.param(200, marks=pytest.mark.timeout(3600))])
 def test_a_whole_day_in_seoul(cafe, sandbox, orders):
     cafe.set_up()
     early = cafe.phones[0]
