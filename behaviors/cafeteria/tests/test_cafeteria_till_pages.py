@@ -34,7 +34,7 @@ def test_a_month_in_seoul(make_node, visit, tmp_path, check_accessibility):
     for spelling in ("010-1234-5678", "010 1234 5678"):
         tea = place(node, spelling, product="유자차", qty=1, amt=5000)
     assert set_status(node, f"/orders/{tea}", "OrderCanceled").ok
-    expect(report.get_by_role("definition")).to_have_text(["₩1,832,000", "₩0", "₩0", "29", "407", "1"])
+    expect(report.get_by_role("definition")).to_have_text(["₩1,832,000", "₩5,000", "₩0", "29", "407", "1"])
     expect(report.get_by_role("row").nth(1)).to_contain_text("Latte406₩0₩1,827,000")
     check_accessibility(report)
 

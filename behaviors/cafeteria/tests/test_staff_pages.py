@@ -170,7 +170,7 @@ def test_a_refund_by_line_counts_in_the_day_that_is_closed(make_node, visit, che
 
 
 def test_a_payment_by_qr_code_and_its_refund_that_fails(paying_node, sandbox, visit):
-    node = paying_node("stripe")
+    node = paying_node("toss")
     assert node.post("/shops", json=SHOP).ok and node.post("/products", json={"productName": "Latte", "price": 4500}).ok
     page = visit(node, "counter", **TABLET)
     order = staff.sell(page, ["Latte"], "Provider")
