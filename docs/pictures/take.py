@@ -37,15 +37,28 @@ SHOP = {"name": "Café Namsan", "address": "12 Sowol-ro, Jung-gu, Seoul", "taxId
 MENU = [("Coffee", "Americano", 4000), ("Coffee", "Latte", 4500), ("Coffee", "Mocha", 5000), ("Coffee", "Flat white", 4800),
         ("Tea and more", "Green tea", 4500), ("Tea and more", "Hot chocolate", 5000), ("Tea and more", "Lemonade", 5500)]
 OPTIONS = {"Iced": 500, "Large": 1000, "Extra shot": 500}
+COLOURS = [("#dfe7e2", "#3b2113"), ("#f1dfc8", "#c08a58"), ("#e9d3cd", "#7a4630"), ("#d9e1ea", "#d3a877"), ("#e4ead0", "#9db04f"),
+           ("#efd9c9", "#5d3223"), ("#d5e9ec", "#f2d455")]  # of the table and the drink
+# In place of a photo: a cup from above.
+DRAW_A_CUP = """([table, drink]) => {
+  const canvas = Object.assign(document.createElement("canvas"), { width: 320, height: 320 }), pen = canvas.getContext("2d");
+  const fill = (colour, ...shape) => { pen.fillStyle = colour; pen.beginPath(); pen.roundRect(...shape); pen.fill(); };
+  const disc = (colour, r) => fill(colour, 160 - r, 160 - r, 2 * r, 2 * r, r);
+  disc(table, 320);
+  Object.assign(pen, { shadowColor: "#0004", shadowBlur: 10, shadowOffsetY: 3 });
+  disc("#f8f6f2", 73), fill("#fff", 200, 151, 42, 18, 8), disc("#fff", 55), disc(drink, 46);
+  return canvas.toDataURL("image/jpeg", 0.9);
+}"""
 GUEST_KEY = "5f" * 16
 
 
-def open_a_cafe(node):
+def open_a_cafe(node, blank_page):
     """Sells for some weeks, and leaves a few orders on the board. Returns the number of a guest's order."""
     node.post("/shops", json=SHOP).raise_for_status()
-    for category, name, price in MENU:
+    for (category, name, price), colours in zip(MENU, COLOURS):
+        picture = id_of(node.post("/pictures", json={"dataUrl": blank_page.evaluate(DRAW_A_CUP, list(colours))}).headers["Location"])
         options = [{"name": option, "price": extra} for option, extra in OPTIONS.items() if category == "Coffee"]
-        node.post("/products", json={"productName": name, "price": price, "category": category, "options": options}).raise_for_status()
+        node.post("/products", json={"productName": name, "price": price, "category": category, "options": options, "pictureId": picture}).raise_for_status()
     chance = random.Random(1)
 
     def sell(steps, note=None):
@@ -105,6 +118,9 @@ def take(browser, node, pictures, schemes=("light",), size=SIZE, time=None):
             page = context.new_page()
             page.goto(f"{node.base}/ui/{path}")
             act(page)
+            for picture in page.locator(".product-picture").all():
+                if picture.is_visible() and picture.bounding_box()["y"] < size["height"]:
+                    picture.locator("img").wait_for()
             page.screenshot(path=HERE / f"{name}-{colours}.png")
             page.close()
         context.close()
@@ -126,7 +142,7 @@ def main():
             order_some(node)
             take(browser, node, PICTURES, ("light", "dark"))
         with new_node() as node:
-            order = f"order?number={open_a_cafe(node)}#{GUEST_KEY}"
+            order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
             take(browser, node, BOARD, ("light", "dark"), time=TODAY)
             take(browser, node, STAFF, time=TODAY)

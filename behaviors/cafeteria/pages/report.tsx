@@ -10,7 +10,7 @@ import { Shown } from "../../../web/parts/shown";
 import { type Column, Table } from "../../../web/parts/table";
 import { Facts } from "../../../web/parts/values";
 import { businessDay } from "./counting";
-import { currency, inShop, money, setUp, timeZone } from "./in_shop";
+import { currency, inShop, isCafe, money, setUp, timeZone } from "./in_shop";
 import { nameOf } from "./menu";
 import { dayName, daysOf, monthAfter, monthName, monthOf } from "./months";
 import { say } from "./owner_texts";
@@ -81,7 +81,7 @@ function DayChart({ month, days, chosen, onChoose }: ChartProps) {
 function BestProducts({ query }: { query: string }) {
   const [products, again] = useSums(`${query}&sort=sumAmt,desc&size=${BEST}`);
   const columns: readonly Column<Sum>[] = [
-    { title: say("bestProducts"), cell: ({ productName }) => nameOf(productName ?? "") },
+    { title: say("bestProducts"), cell: ({ productName }) => (isCafe() ? productName : nameOf(productName ?? "")) },
     { title: say("qty"), class: "number", cell: ({ qty }) => number(qty) },
     { title: say("refunds"), class: "number", cell: ({ refunds }) => money(refunds) },
     { title: say("sumAmt"), class: "number", cell: ({ sumAmt }) => money(sumAmt) },
