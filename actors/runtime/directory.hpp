@@ -4,13 +4,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "actors/runtime/synchronized.hpp"
+#include "actors/runtime/handle_slot.hpp"
 #include "storage/journal/record.hpp"
 
 namespace crema::actors {
-
-/// One receiver, if there is one now.
-using handle_slot = synchronized<caf::actor>;
 
 /// Which actor takes the messages of each lane now. A stopped context has none.
 class directory {

@@ -81,6 +81,17 @@ TEST_CASE("sweeps: each aggregate that the finder finds is told once, in every s
   CHECK(n.told() == "333033303330");
 }
 
+TEST_CASE("sweeps: given a former sweeper that registers late, then its successor still gets the sweep") {
+  stock n(1);
+  auto& slot = n[0].shared().directory.sweeper(0);
+  const auto former = slot.get();
+  caf::anon_send_exit(former, caf::exit_reason::kill);
+  n.wait(600ms, 20ms);
+  slot.set(former);
+  n.begin();
+  CHECK(n.told() == "111011101110");
+}
+
 TEST_CASE("sweeps: the finder may have an upper bound from the command, and the aggregates may have keys") {
   stock n(1, warehouse([](auto p) { p.template tell_all<count_box>("findUpTo", &count_box::size); }, true));
   n.begin(7);

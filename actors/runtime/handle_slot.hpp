@@ -1,0 +1,31 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <mutex>
+#include <utility>
+
+namespace crema::actors {
+
+/// One receiver, if there is one now. Any thread.
+class handle_slot {
+ public:
+  caf::actor get() const {
+    const std::lock_guard lock(mutex_);
+    return receiver_;
+  }
+  /// Takes only an actor that is younger than all that it has had. An actor registers itself when it first runs, and by then its
+  /// supervisor may have stopped or replaced it. An empty handle clears the slot.
+  void set(caf::actor next) {
+    const std::lock_guard lock(mutex_);
+    if (next && next.id() <= youngest_) return;
+    if (next) youngest_ = next.id();
+    receiver_ = std::move(next);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  caf::actor receiver_;
+  caf::actor_id youngest_ = 0;
+};
+
+}  // namespace crema::actors
