@@ -129,8 +129,8 @@ class seeded_run {
 
  private:
   void live(trouble& trouble) {
-    for (std::uint64_t step = 0; step < steps; ++step) {
-      trouble.strike(step);
+    for (std::uint64_t step = 0; step < steps * plan_.stretch; ++step) {
+      if (step % plan_.stretch == 0) trouble.strike(step / plan_.stretch);
       trouble.start_contexts();
       if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
       take_step(some_time());

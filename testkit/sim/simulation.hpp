@@ -28,7 +28,8 @@ struct run_plan {
   std::function<void(storage::store&)> tamper = {};
   /// Shown the state in which the run ended.
   std::function<void(const final_state&)> show = {};
-  shard_id shards = 1;  ///< of one node
+  shard_id shards = 1;        ///< of one node
+  std::uint64_t stretch = 1;  ///< the run is so many times as long, with the same faults: for stories whose cases take many requests
 };
 
 struct run_result {

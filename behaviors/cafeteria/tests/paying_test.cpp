@@ -7,6 +7,7 @@
 
 #include <crema/payments.hpp>
 #include "behaviors/cafeteria/cafeteria.hpp"
+#include "behaviors/cafeteria/counter.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/shop.hpp"
@@ -168,6 +169,48 @@ TEST_CASE("paying: a canceled payment is refunded only if the provider took it, 
   CHECK(refunds(true, false) == 1);
   CHECK(refunds(true, true) == 0);
   CHECK(refunds(false, false) == 0);
+}
+
+TEST_CASE("paying: given an order with lines, then provider and receipts agree on what is refunded, wherever that began") {
+  board b(cafeteria());
+  chance random(1);
+  b.set("payment.provider", std::string("stripe"));
+  provider money(b);
+  const auto tell = [&](const char* context, auto command, std::uint64_t id = 1) {
+    REQUIRE_FALSE(b.tell(b.system().context_named(context).index, id, value::of(command)));
+    do money.answer_calls();
+    while (b.deliver_one(random));
+  };
+  tell("shop", compose<set_up_shop>(shop_facts{.currency = "KRW", .name = "Dal"}), 0);
+  tell("order", two_coffees);
+  money.take_money(1);
+  tell("checkout", payments::poll_checkout{});
+  const auto one_back = compose<refund_order>(refund_request{"Spilled", {{{0, 1}}}}, language{});
+  std::int64_t due = 1000;
+
+  SECTION("voided") { tell("order", void_order{}); }
+  SECTION("at the provider, before it is made") { tell("checkout", payments::refund_checkout{}); }
+  SECTION("after it is made") {
+    tell("drink", receipt_drink{});
+    tell("drink", finish_drink{});
+    SECTION("at the provider") { tell("checkout", payments::refund_checkout{}); }
+    SECTION("one line, then the rest at the provider") {
+      tell("order", one_back);
+      CHECK(money.refunded[1] == 500);
+      tell("checkout", payments::refund_checkout{});
+    }
+    SECTION("a part at the provider, which the line's refund includes") {
+      tell("checkout", payments::refund_checkout{200});
+      tell("order", one_back);
+      due = 500;
+    }
+  }
+  const auto& o = *b.state<order>(in_order, 1);
+  std::int64_t kept = 0;
+  for (const auto& r : o.receipts.value()) kept += r.amt;
+  CHECK(money.refunded[1] == due);
+  CHECK(kept == 1000 - due);
+  CHECK(o.refund == refund_state::refunded);
 }
 
 TEST_CASE("paying: whenever customers pay and cancel, the provider keeps the money of the orders that stand, and no other") {

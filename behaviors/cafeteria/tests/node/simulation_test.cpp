@@ -142,7 +142,9 @@ std::set<std::string_view> simulate(campaign c, std::uint64_t seeds) {
   const auto [first, last] = testing::seeds(seeds);
   for (auto seed = first; seed <= last; ++seed) {
     CAPTURE(seed);
-    REQUIRE(run(s, plan_of(c, seed)).found.all() == std::vector<std::string>{});
+    auto plan = plan_of(c, seed);
+    plan.stretch = 4;
+    REQUIRE(run(s, plan).found.all() == std::vector<std::string>{});
   }
   return seen;
 }
