@@ -19,6 +19,12 @@ bool is_same_choice(const line& l, const basket_item& item) {
   return l.product_id == item.product_id && std::ranges::is_permutation(names, item.options);
 }
 
+std::int64_t units_of(const basket_item& choice, const line_list& all) {
+  std::int64_t units = 0;
+  for (const auto& l : all) units += is_same_choice(l, choice) ? l.qty : 0;
+  return units;
+}
+
 // One unit.
 result<line> line_from_menu(const basket_item& item, const std::string& path, const wording& say, const given& g) {
   const auto menu = g.all<product>();
@@ -56,7 +62,8 @@ result<line_list> price_basket(const basket& b, const line_list& sold, const wor
   for (const auto& item : b.items) {
     const auto path = "lines[" + std::to_string(priced.size()) + "].";
     const auto kept = std::ranges::find_if(sold, [&](const line& l) { return is_same_choice(l, item); });
-    auto l = kept != sold.end() ? result<line>(*kept) : line_from_menu(item, path, say, g);
+    auto l = line_from_menu(item, path, say, g);
+    if (kept != sold.end() && (l || units_of(item, priced) + item.qty <= units_of(item, sold))) l = *kept;
     if (!l) return l.why();
     if (const auto seen = item.unit_price.value_or(l->unit_price); seen != l->unit_price)
       return say.conflict(path + "unitPrice",

@@ -67,7 +67,7 @@ system_declaration cafeteria() {
       .on_create<place_order>()
       .on_create<place_basket>("lines")
       .lives_with<place_order, place_basket>(home_of_customer{})
-      .asks<approve_payment, payments::open_checkout, take_quota, amend_drink, void_drink, confirm_made>()
+      .asks<approve_payment, payments::open_checkout, take_quota, lock_drink, confirm_made>()
       .pending_while(is_pending)
       .on_status<cancel_order>("OrderCanceled")
       .on_action<pay_order>("pay", can_be_paid)
@@ -89,8 +89,9 @@ system_declaration cafeteria() {
 
   s.context<drink>("drink", "drink", "drinks")
       .handles<make_drink, receipt_drink, finish_drink, cancel_drink, put_back_drink, hand_over_drink>()
-      .handles<amend_drink, revert_amendment, void_drink, revert_void, confirm_made>()
-      .records<drink_ordered, receipted, made, drink_canceled, cancel_failed, put_back, handed_over, drink_amended>()
+      .handles<lock_drink, unlock_drink, amend_drink, confirm_made>()
+      .records<drink_ordered, receipted, made, drink_canceled, cancel_failed, put_back, handed_over>()
+      .records<drink_locked, drink_unlocked, drink_amended>()
       .on_status<receipt_drink>("Receipted")
       .on_status<finish_drink>("Made")
       .on_status<put_back_drink>("PaymentApproved")
@@ -98,8 +99,7 @@ system_declaration cafeteria() {
       .finder("findByOrderId", &drink::order_id)
       .finder_among("findByStatus", &drink::status, {"PaymentApproved", "Receipted", "Made"})
       .lets_own("customer", &drink::phone_number, {"read"})
-      .lets("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver"})
-      .lets("display", {"read"});
+      .lets("barista", {"read", "Receipted", "Made", "PaymentApproved", "HandedOver"});
 
   s.context<sale>("sale", "sale", "sales")
       .handles<count_sale, uncount_sale>()
@@ -152,10 +152,10 @@ system_declaration cafeteria() {
       .on_action<close_day>("close");
 
   s.context<guest_quota>("guestQuota", "guestQuota", "guestQuotas")
-      .handles<take_quota, release_quota>()
+      .handles<take_quota, release_quota, release_quota_later>()
       .records<quota_taken, quota_released>()
-      .keyed_by<take_quota, release_quota>([](const auto&) { return "guests"; })
-      .lives_with<take_quota, release_quota>(the_till);
+      .keyed_by<take_quota, release_quota, release_quota_later>([](const auto&) { return "guests"; })
+      .lives_with<take_quota, release_quota, release_quota_later>(the_till);
 
   payments::declare(s, "/ui/order?number={number}");
 
@@ -188,7 +188,7 @@ system_declaration cafeteria() {
   s.whenever<order_closed>().when(has_lines).tell<unlist_open_order>(of_order).at(the_till);
   s.whenever<made>().when(has_lines).tell<unlist_open_order>().at(the_till);
   s.whenever<ordered>().when(is_by_guest).tell<release_quota>(of_order);
-  s.whenever<order_closed>().when(is_by_guest).tell<release_quota>(of_order);
+  s.whenever<order_closed>().when(is_by_guest).tell<release_quota_later>(of_order);
 
   // Each movement of money gets a receipt. The first brings the pickup number, and only then does the drink go on the board.
   s.whenever<ordered>().when(has_lines).tell<issue_receipt>(sale_receipt({1})).at(the_till);
@@ -200,7 +200,7 @@ system_declaration cafeteria() {
   s.whenever<cancel_completed>().tell<issue_receipt>(refund_receipt).at(the_till).tell<unlist_open_order>(of_order).at(the_till);
 
   // A difference goes back the way it was paid, and into the month in which the sale was counted.
-  s.whenever<order_amended>().tell<adjust_payment>();
+  s.whenever<order_amended>().tell<adjust_payment>().tell<amend_drink>();
   s.whenever<order_refunded>().tell<adjust_payment>();
   s.whenever<payment_adjusted>().when([](const auto& e) { return e.difference > 0; }).tell<count_sale>([](const auto& e) {
     return compose<count_sale>(e, amt{e.difference});
@@ -265,6 +265,11 @@ system_declaration cafeteria() {
       .finder("findByPhoneNumber", &sale_page::phone_number)
       .finder(std::string(ledger_finder), &sale_page::phone_number, &sale_page::yyyymm)
       .lets_own("customer", &sale_page::phone_number, {"read"});
+
+  s.view<pickup_row>("customercenter", "pickup", "pickups")
+      .takes<drink_ordered, receipted, made, drink_canceled, put_back, handed_over>()
+      .lets("barista", {"read"})
+      .lets("display", {"read"});
 
   s.view<receipt_row>("report", "receipt", "receipts")
       .takes<receipt_issued>()

@@ -57,8 +57,7 @@ result<outcome> decide(const order& s, const amend_order& c, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   const wording say{c.language, s.currency};
   if (!can_be_amended(s)) return say.conflict({}, "This order cannot be changed now.", "지금은 변경할 수 없는 주문입니다.");
-  const auto* const at_bar = g.reply<drink_amended>();
-  const auto priced = at_bar != nullptr ? result<line_list>(*at_bar->lines) : price_basket(c, *s.lines, say, g);
+  const auto priced = price_basket(c, *s.lines, say, g);
   if (!priced) return priced.why();
   const auto next = compose<order>(s, c, summary_of(*priced), lines{*priced});
   if (can_be_paid(s)) return record_event<unpaid_order_amended>(next);
@@ -67,7 +66,7 @@ result<outcome> decide(const order& s, const amend_order& c, const given& g) {
     return say.conflict("amt", "This order was paid online, so its total cannot rise. Sell the addition as a new order.",
                         "온라인으로 결제한 주문은 금액을 올릴 수 없습니다. 추가분은 새 주문으로 받아 주세요.");
   if (auto why = check_room(s, 2, say)) return std::move(*why);
-  if (at_bar == nullptr) return ask<amend_drink>(next, language(c)).undone_by<revert_amendment>(s);
+  if (!g.reply<drink_locked>()) return ask<lock_drink>(c).undone_by(unlock_drink{});
   auto former = *s.lines;
   return record_event<order_amended>(next, returned{take_back_rest(former)}, difference{next.amt - s.amt},
                                      reason{say("Order changed", "주문 변경")});
@@ -78,9 +77,9 @@ result<outcome> decide(const order& s, const void_order& c, const given& g) {
   if (!can_be_voided(s))
     return wording{c.language}.conflict({}, "This order can no longer be voided.", "더 이상 취소할 수 없는 주문입니다.");
   if (s.status == order_status::awaiting_payment) return decide(s, cancel_order{}, g);
-  if (!g.reply<drink_canceled>()) return ask<void_drink>(c).undone_by(revert_void{});
+  if (!g.reply<drink_locked>()) return ask<lock_drink>(c).undone_by(unlock_drink{});
   const auto next = compose<order>(s, status{order_status::order_canceled}, cancel_attempt{s.cancel_attempt + 1});
-  return record_event<order_canceled>(next).also<cancel_completed>(return_of_rest(next), c);
+  return record_event<order_canceled>(next, is_void{true}).also<cancel_completed>(return_of_rest(next), c);
 }
 
 result<outcome> decide(const order& s, const refund_order& c, const given& g) {

@@ -40,9 +40,9 @@ bool can_be_amended(const order&);
 bool can_be_voided(const order&);
 bool can_be_refunded(const order&);
 
-result<outcome> decide(const order&, const pay_order&, const given&);  // unpaid → asks approve_payment → ordered
-result<outcome> decide(const order&, const amend_order&, const given&);  // unpaid → unpaid_order_amended; asks amend_drink → order_amended
-result<outcome> decide(const order&, const void_order&, const given&);    // unpaid → order_closed; asks void_drink → order_canceled
+result<outcome> decide(const order&, const pay_order&, const given&);    // unpaid → asks approve_payment → ordered
+result<outcome> decide(const order&, const amend_order&, const given&);  // unpaid → unpaid_order_amended; asks lock_drink → order_amended
+result<outcome> decide(const order&, const void_order&, const given&);    // unpaid → order_closed; asks lock_drink → order_canceled
 result<outcome> decide(const order&, const refund_order&, const given&);  // asks confirm_made → order_refunded
 
 }  // namespace crema::cafeteria

@@ -55,6 +55,15 @@ struct orderinfo : row<"orderinfo", order_id, phone_number, product_name, qty, s
 
 void apply(rows<orderinfo>&, const drink_facts&, const event_meta&);
 
+/// What the wall screen may know of a drink that nobody has picked up yet.
+struct pickup_row : row<"pickup", pickup, create_time, status<drink_status>> {};
+
+void apply(rows<pickup_row>& all, const std::derived_from<drink_facts> auto& e, const event_meta&) {
+  if (!e.pickup_number) return;
+  if (e.status == drink_status::handed_over || e.status == drink_status::drink_canceled) return all.erase(e.order_id);
+  all.put(e.order_id, compose<pickup_row>(e));
+}
+
 // sale_page: the ledger. What was counted and taken back, with the running sum
 
 /// By phone number and month: how the ledger finds its last row.

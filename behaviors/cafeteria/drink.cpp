@@ -12,16 +12,6 @@ rejection not_allowed(const drink& s, const std::string& wanted, const std::stri
 
 bool is_made(const drink& s) { return s.status == drink_status::made || s.status == drink_status::handed_over; }
 
-std::optional<rejection> check_unmade(const drink& s, const wording& say, const given& g) {
-  if (!g.exists)
-    return say.conflict({}, "This order has not reached the board yet. Please try again.",
-                        "주문이 아직 제조 화면에 도착하지 않았습니다. 다시 시도해 주세요.");
-  if (is_made(s))
-    return say.conflict({}, "This order is made already. A manager can refund it.", "이미 만든 주문입니다. 관리자가 환불할 수 있습니다.");
-  if (s.status == drink_status::drink_canceled) return say.conflict({}, "This order is canceled.", "취소된 주문입니다.");
-  return std::nullopt;
-}
-
 }  // namespace
 
 result<outcome> decide(const drink&, const make_drink& c, const given& g) {
@@ -44,7 +34,9 @@ result<outcome> decide(const drink& s, const receipt_drink&, const given& g) {
 result<outcome> decide(const drink& s, const finish_drink&, const given& g) {
   if (!g.exists) return rejection::no_such("drink");
   switch (s.status) {
-    case drink_status::receipted: return record_event<made>(s, status{drink_status::made});
+    case drink_status::receipted:
+      if (s.locks > 0) return not_allowed(s, "Made", "The counter is changing it; look at it again.");
+      return record_event<made>(s, status{drink_status::made});
     case drink_status::made: return nothing();
     case drink_status::payment_approved: return not_allowed(s, "Made", "Set it to Receipted first.");
     case drink_status::handed_over: return not_allowed(s, "Made", "The customer has it.");
@@ -85,6 +77,7 @@ result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
   if (!g.exists) return record_event<drink_canceled>(c, create_time{g.now}, canceled, was_known{false});
   // A cancel that was told "too late" stays refused, also where the drink was put back since: the order has taken it back.
   if (c.cancel_attempt <= s.cancel_attempt) return nothing();
+  if (c.is_void && s.status == drink_status::receipted) return record_event<drink_canceled>(s, canceled, was_known{true});
   switch (s.status) {
     case drink_status::payment_approved: return record_event<drink_canceled>(s, canceled, was_known{true});
     case drink_status::receipted:
@@ -95,24 +88,21 @@ result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
   return nothing();
 }
 
-result<outcome> decide(const drink& s, const amend_drink& c, const given& g) {
-  if (auto why = check_unmade(s, {c.language}, g)) return std::move(*why);
-  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(0) + 1});
+result<outcome> decide(const drink& s, const lock_drink& c, const given& g) {
+  const wording say{c.language};
+  if (!g.exists)
+    return say.conflict({}, "This order has not reached the board yet. Please try again.",
+                        "주문이 아직 제조 화면에 도착하지 않았습니다. 다시 시도해 주세요.");
+  if (is_made(s))
+    return say.conflict({}, "This order is made already. A manager can refund it.", "이미 만든 주문입니다. 관리자가 환불할 수 있습니다.");
+  if (s.status == drink_status::drink_canceled) return say.conflict({}, "This order is canceled.", "취소된 주문입니다.");
+  return record_event<drink_locked>(s, locks{s.locks + 1});
 }
 
-result<outcome> decide(const drink& s, const revert_amendment& c, const given&) {
-  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(1) - 1});
-}
+result<outcome> decide(const drink& s, const unlock_drink&, const given&) { return record_event<drink_unlocked>(s, locks{s.locks - 1}); }
 
-result<outcome> decide(const drink& s, const void_drink& c, const given& g) {
-  if (auto why = check_unmade(s, {c.language}, g)) return std::move(*why);
-  return record_event<drink_canceled>(s, status{drink_status::drink_canceled}, was_known{true},
-                                      was_started{s.status == drink_status::receipted});
-}
-
-result<outcome> decide(const drink& s, const revert_void&, const given&) {
-  if (s.status != drink_status::drink_canceled) return nothing();
-  return record_event<drink_ordered>(s, status{s.was_started ? drink_status::receipted : drink_status::payment_approved});
+result<outcome> decide(const drink& s, const amend_drink& c, const given&) {
+  return record_event<drink_amended>(s, c, amendments{s.amendments.value_or(0) + 1}, locks{s.locks - 1});
 }
 
 result<outcome> decide(const drink& s, const confirm_made& c, const given&) {

@@ -17,10 +17,10 @@ struct was_known {
   static field_list fields() { return {field<&was_known::was_known>("wasKnown").hide()}; }
 };
 
-/// For revert_void.
-struct was_started {
-  bool was_started = false;
-  static field_list fields() { return {field<&was_started::was_started>("wasStarted").hide()}; }
+/// Amendments and voids that are under way. While there is one, the drink cannot be made. They are counted, so undos may come in any order.
+struct locks {
+  std::int64_t locks = 0;
+  static field_list fields() { return {field<&locks::locks>("locks").hide()}; }
 };
 
 struct amendments {
@@ -39,14 +39,16 @@ struct made : event<"Made", drink_facts, hidden<contact>, or_default<ticket>> {}
 struct put_back : event<"PutBack", drink_facts, hidden<contact>, or_default<ticket>> {};
 /// The customer has it.
 struct handed_over : event<"HandedOver", drink_facts, hidden<contact>, or_default<ticket>> {};
-struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known, or_default<ticket>, or_default<was_started>> {};
-struct drink_amended : event<"DrinkAmended", drink_facts, ticket, amendments> {};
+struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known, or_default<ticket>> {};
+struct drink_amended : event<"DrinkAmended", drink_facts, ticket, amendments, locks> {};
+struct drink_locked : event<"DrinkLocked", drink_facts, locks> {};
+struct drink_unlocked : event<"DrinkUnlocked", drink_facts, locks> {};
 /// The drink stays as it is; the order must take its cancel back.
 struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>, or_default<ticket>> {};
 
 // state. Its cancel_attempt is the last one that was answered with cancel_failed.
 
-struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>, or_default<facts<ticket, was_started, amendments>>> {};
+struct drink : state<"drink", drink_facts, cancel_attempt, hidden<contact>, or_default<facts<ticket, locks, amendments>>> {};
 
 struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty, hidden<contact>, or_default<ticket>> {};
 struct receipt_drink : command<"receipt_drink"> {};
@@ -54,24 +56,23 @@ struct finish_drink : command<"finish_drink"> {};
 struct put_back_drink : command<"put_back_drink"> {};
 struct hand_over_drink : command<"hand_over_drink"> {};
 /// The customer canceled the order. Carries the order, so that the cancel can come before the drink itself.
-struct cancel_drink : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt, or_default<ticket>> {};
-// What the order asks for staff, and the undos.
-struct amend_drink : command<"amend_drink", product_name, qty, lines, note, language> {};
-struct revert_amendment : command<"revert_amendment", product_name, qty, lines, note> {};
-struct void_drink : command<"void_drink", language> {};
-struct revert_void : command<"revert_void"> {};
+struct cancel_drink
+    : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt, or_default<facts<ticket, is_void>>> {};
+/// The order asks it before an amendment or a void. amend_drink, cancel_drink or the undo follows.
+struct lock_drink : command<"lock_drink", language> {};
+struct unlock_drink : command<"unlock_drink"> {};
+struct amend_drink : command<"amend_drink", product_name, qty, lines, note> {};
 struct confirm_made : command<"confirm_made", language> {};
 
-result<outcome> decide(const drink&, const make_drink&, const given&);        // nothing → drink_ordered
-result<outcome> decide(const drink&, const receipt_drink&, const given&);     // PaymentApproved → receipted
-result<outcome> decide(const drink&, const finish_drink&, const given&);      // Receipted → made
-result<outcome> decide(const drink&, const put_back_drink&, const given&);    // Receipted → put_back
-result<outcome> decide(const drink&, const hand_over_drink&, const given&);   // Made → handed_over
-result<outcome> decide(const drink&, const cancel_drink&, const given&);      // PaymentApproved → drink_canceled; begun → cancel_failed
-result<outcome> decide(const drink&, const amend_drink&, const given&);       // not made → drink_amended
-result<outcome> decide(const drink&, const revert_amendment&, const given&);  // → drink_amended
-result<outcome> decide(const drink&, const void_drink&, const given&);        // not made → drink_canceled
-result<outcome> decide(const drink&, const revert_void&, const given&);       // DrinkCanceled → drink_ordered
-result<outcome> decide(const drink&, const confirm_made&, const given&);      // made → answers made
+result<outcome> decide(const drink&, const make_drink&, const given&);       // nothing → drink_ordered
+result<outcome> decide(const drink&, const receipt_drink&, const given&);    // PaymentApproved → receipted
+result<outcome> decide(const drink&, const finish_drink&, const given&);     // Receipted → made
+result<outcome> decide(const drink&, const put_back_drink&, const given&);   // Receipted → put_back
+result<outcome> decide(const drink&, const hand_over_drink&, const given&);  // Made → handed_over
+result<outcome> decide(const drink&, const cancel_drink&, const given&);     // PaymentApproved → drink_canceled; begun → cancel_failed
+result<outcome> decide(const drink&, const lock_drink&, const given&);       // not made → drink_locked
+result<outcome> decide(const drink&, const unlock_drink&, const given&);     // → drink_unlocked
+result<outcome> decide(const drink&, const amend_drink&, const given&);      // → drink_amended, and unlocked
+result<outcome> decide(const drink&, const confirm_made&, const given&);     // made → answers made
 
 }  // namespace crema::cafeteria

@@ -120,6 +120,12 @@ struct cancel_attempt {
   static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }
 };
 
+/// Staff have canceled the order, which they may also while its drink is being made.
+struct is_void {
+  bool is_void = false;
+  static field_list fields() { return {field<&is_void::is_void>("isVoid").hide()}; }
+};
+
 struct note {
   std::optional<std::string> note{};
   static field_list fields() {

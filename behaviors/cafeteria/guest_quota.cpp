@@ -19,6 +19,10 @@ result<outcome> decide(const guest_quota& s, const release_quota& c, const given
   return std::ranges::count(s.places, c.order_id, &quota_place::order_id) > 0 ? record_event<quota_released>(c) : nothing();
 }
 
+result<outcome> decide(const guest_quota&, const release_quota_later& c, const given&) {
+  return nothing().then_after(std::chrono::minutes(1), compose<release_quota>(c));
+}
+
 void evolve(guest_quota& s, const quota_taken& e) { s.places.push_back(e); }
 
 // Only one: the order that follows a failed one may have its number, and its place before the undo arrives.

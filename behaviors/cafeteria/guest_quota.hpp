@@ -27,8 +27,11 @@ inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
 struct take_quota : command<"take_quota", quota_place, language> {};
 struct release_quota : command<"release_quota", order_id> {};
+/// After a minute. Otherwise a stranger who orders and cancels in turn would meet no limit.
+struct release_quota_later : command<"release_quota_later", order_id> {};
 
-result<outcome> decide(const guest_quota&, const take_quota&, const given&);     // below both limits → quota_taken
-result<outcome> decide(const guest_quota&, const release_quota&, const given&);  // → quota_released
+result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // below both limits → quota_taken
+result<outcome> decide(const guest_quota&, const release_quota&, const given&);        // → quota_released
+result<outcome> decide(const guest_quota&, const release_quota_later&, const given&);  // sets a timer
 
 }  // namespace crema::cafeteria

@@ -75,7 +75,9 @@ struct change_product : command<"change_product", product_changes, product_detai
     return all;
   }
 };
-struct set_availability : command<"set_availability", sold_out> {};
+struct set_availability : command<"set_availability", sold_out> {
+  static field_list fields() { return {std::move(parts::fields().front()).must().such_as("true")}; }
+};
 struct remove_product : command<"remove_product"> {};
 
 result<outcome> decide(const product&, const add_product&, const given&);       // a new name → product_added

@@ -73,9 +73,13 @@ std::optional<notification> send_receipt(const receipt_attached& e, const event_
                  (is_sale ? words("Your receipt", "영수증입니다") : words("Your refund receipt", "환불 영수증입니다")) + body);
 }
 
-template <class Member>
-auto has(Member member, auto wanted) {
-  return [=](const auto& e) { return e.*member == wanted; };
+// A guest who has not paid may have given anybody's address.
+auto closed_as(order_status end) {
+  return [=](const order_closed& e) { return e.status == end && !e.guest_digest; };
+}
+
+auto refund_became(refund_state now) {
+  return [=](const refund_changed& e) { return e.refund == now; };
 }
 
 }  // namespace
@@ -95,18 +99,18 @@ void declare_messages(system_builder& s) {
   s.whenever<order_canceled>().notify(center, say_canceled);
   s.whenever<cancel_failed>().notify(
       center, say("CancelFailed", "Your Order is already started. You cannot cancel!!", "이미 만들기 시작해서 취소할 수 없습니다"));
-  s.whenever<order_closed>().when(has(&order_closed::status, order_status::order_canceled)).notify(center, say_canceled);
+  s.whenever<order_closed>().when(closed_as(order_status::order_canceled)).notify(center, say_canceled);
   s.whenever<order_closed>()
-      .when(has(&order_closed::status, order_status::expired))
+      .when(closed_as(order_status::expired))
       .notify(center, say("Expired", "Your Order was not paid in time", "결제 시간이 지나 주문이 만료되었습니다"));
   s.whenever<order_closed>()
-      .when(has(&order_closed::status, order_status::payment_failed))
+      .when(closed_as(order_status::payment_failed))
       .notify(center, say("PaymentFailed", "Your payment failed\nPlease order again", "결제에 실패했습니다\n다시 주문해 주세요"));
   s.whenever<refund_changed>()
-      .when(has(&refund_changed::refund, refund_state::refunded))
+      .when(refund_became(refund_state::refunded))
       .notify(center, say("Refunded", "Your payment is refunded", "환불이 완료되었습니다"));
   s.whenever<refund_changed>()
-      .when(has(&refund_changed::refund, refund_state::failed))
+      .when(refund_became(refund_state::failed))
       .notify(center, say("RefundFailed", "Your refund failed\nPlease ask at the counter", "환불에 실패했습니다\n매장에 문의해 주세요"));
 }
 

@@ -20,7 +20,10 @@ void expect_receipts(order& s, const Event& e, std::uint32_t count) {
 
 result<outcome> decide(const order& s, const cancel_order&, const given& g) {
   if (!g.exists) return rejection::no_such("order");
-  if (s.status == order_status::awaiting_payment) return record_event<order_closed>(s, status{order_status::order_canceled});
+  if (s.status == order_status::awaiting_payment) {
+    auto closed = record_event<order_closed>(s, status{order_status::order_canceled});
+    return s.method == payment_method::counter ? std::move(closed).cancelling_timer(unpaid_timer) : closed;
+  }
   if (s.status == order_status::expired || s.status == order_status::payment_failed)
     return rejection::conflict("This order has ended unpaid; there is nothing to cancel.");
   if (s.status == order_status::ordered && (s.is_taken_by_staff() || s.refunded))

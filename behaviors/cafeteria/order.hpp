@@ -71,7 +71,7 @@ using order_details = or_default<facts<ticket, tender, refunded, guest_digest>>;
 using return_facts = facts<order_facts, order_details, returned, difference>;
 
 struct ordered : event<"Ordered", order_facts, hidden<contact>, order_details, or_default<was_unpaid>> {};
-struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>, order_details> {};
+struct order_canceled : event<"OrderCanceled", order_facts, cancel_attempt, hidden<contact>, order_details, or_default<is_void>> {};
 struct order_cancel_reverted : event<"OrderCancelReverted", order_facts> {};
 struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>, order_details> {};
 struct payment_page_ready : event<"PaymentPageReady", order_facts, hidden<payment_url>> {};

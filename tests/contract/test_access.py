@@ -313,6 +313,7 @@ def test_money_is_handled_by_staff_and_given_back_by_managers(serve, token):
         caller = Caller(node, token(role, phoneNumber=MINE))
         for path, body in (of_staff | of_managers).items():
             assert caller.post(path, json=body).status_code in ((200, 409) if path in allowed else (403, 404)), (role, path)
+    assert [Caller(node, token("display")).get(path).status_code for path in ("/pickups", "/drinks")] == [200, 403]
 
 
 def test_operators_and_probes(serve, token):

@@ -1,7 +1,7 @@
 // The screen on the wall: the pickup numbers that are being made, and those that are ready.
 
 import { useRef } from "preact/hooks";
-import { anyEventOf, useLoaded } from "../../../web/core/live";
+import { useLoaded } from "../../../web/core/live";
 import { read } from "../../../web/core/node";
 import { rowsOf } from "../../../web/core/rows";
 import { Shown } from "../../../web/parts/shown";
@@ -14,16 +14,14 @@ import "./wall.css";
 
 const SHOWN = 16;
 
-// The newest: drinks that nobody has handed over must not keep today's off the wall.
-async function readNewest(path: string, end: AbortSignal): Promise<readonly Drink[]> {
-  const pages = ["PaymentApproved", "Receipted", "Made"].map(status =>
-    read(`${path}?status=${status}&sort=created,desc&size=100`, end),
-  );
-  const all = (await Promise.all(pages)).flatMap(rowsOf<Drink>);
-  return [...new Map(all.map(drink => [drink.id, drink])).values()]; // one that moved meanwhile counts once
-}
+type Pickup = Pick<Drink, "id" | "pickupNumber" | "day" | "createTime" | "status">;
 
-const Numbers = ({ title, of }: { title: string; of: readonly Drink[] }) => (
+// Drinks that nobody has handed over must not keep today's off the wall.
+const NEWEST = "/pickups?sort=created,desc&size=300";
+
+const readPickups = async (path: string, end: AbortSignal) => rowsOf<Pickup>(await read(path, end));
+
+const Numbers = ({ title, of }: { title: string; of: readonly Pickup[] }) => (
   <section aria-label={title} class={of.length > 6 ? "crowded" : ""}>
     <h2>{title}</h2>
     <ul aria-live="polite">
@@ -38,7 +36,8 @@ const Numbers = ({ title, of }: { title: string; of: readonly Drink[] }) => (
 );
 
 export default inShop(() => {
-  const [drinks, again] = useLoaded("/drinks/search/findByStatus", { read: readNewest, after: anyEventOf("drink") });
+  // A screen in a public room may not read the drinks' events: they have phone numbers and notes.
+  const [drinks, again] = useLoaded(NEWEST, { read: readPickups, everyMs: 1000 });
   const all = drinks.value.data ?? [];
   const latest = useRef("");
   latest.current = latestDay(all, latest.current);

@@ -4,6 +4,7 @@
 
 #include <crema/testing/test_node.hpp>
 #include "behaviors/cafeteria/cafeteria.hpp"
+#include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/placing.hpp"
 #include "behaviors/cafeteria/report.hpp"
 #include "behaviors/cafeteria/sale.hpp"
@@ -76,7 +77,8 @@ struct cafe {
 using numbers = std::vector<std::int64_t>;
 
 place_basket milk_for_guest(std::int32_t network) {
-  return compose<place_basket>(place_basket{}, basket_items{{{2, 1}}}, amt{2000}, guest_digest{"digest"}, guest_network{network});
+  return compose<place_basket>(place_basket{}, basket_items{{{2, 1}}}, amt{2000}, guest_digest{"digest"}, guest_network{network},
+                               contact{.email = "kim@example.com"});
 }
 
 }  // namespace
@@ -120,6 +122,7 @@ TEST_CASE("a bad menu or shop is refused") {
   CHECK(c.refusal("/products/2", {{"productName", "Latte"}}, "PATCH") == "409 productName");
   CHECK(c.refusal("/products/2", R"({"options": [{"name": "a"}, {"name": "a"}]})"_json, "PATCH") == "422 options");
   CHECK(c.refusal("/products/2", {{"taxRate", 100.5}}, "PATCH") == "422 taxRate");
+  CHECK(c.refusal("/products/2/availability", json::object()) == "422 soldOut");
   CHECK(c.refusal("/pictures", {{"dataUrl", "data:image/svg+xml;base64,AAAA"}}) == "422 dataUrl");
   CHECK(c.refusal("/shops", {{"currency", "KRW"}}) == "422 name");
   for (const auto* time : {"4:00", "24:00", "03:60", "12:01"})
@@ -149,11 +152,14 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   CHECK(c.refusal("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
   c.post("/orders/1/pay", {{"paymentMethod", "Terminal"}, {"amt", 2000}});
   CHECK((orders(1) && !orders(3)));
-  c.node.advance(15min);
+  c.node.send(c.node.rows<order>().rbegin()->first, cancel_order{});
+  CHECK_FALSE(orders(3));
+  c.node.advance(16min);
   CHECK(c.get("/orders/1")["status"] == "Ordered");
   CHECK(c.get("/orders/2")["status"] == "Expired");
-  CHECK((orders(1) && orders(1)));
+  CHECK(c.node.notifications().size() == 1);  // of the one that was paid
   c.node.verify();
+  CHECK((orders(1) && orders(1)));
 }
 
 TEST_CASE("only staff can say that an order is paid") {
@@ -169,7 +175,8 @@ TEST_CASE("until it is made, an order can be amended at its own prices, or voide
   cafe c;
   c.sell();
   c.sell();
-  c.send("PATCH", "/products/2", {{"price", 9999}});
+  c.send("PATCH", "/products/2", {{"price", 9999}, {"soldOut", true}});
+  CHECK(c.refusal("/orders/1/amend", R"({"lines": [{"productId": 2, "qty": 2}], "amt": 4000})"_json) == "409 lines[0].productId");
   c.send("PATCH", "/drinks/1", {{"status", "Receipted"}});
   c.post("/orders/1/amend", one_milk);
   CHECK(c.get("/drinks/1")["lines"] == c.get("/orders/1")["lines"]);
@@ -179,11 +186,25 @@ TEST_CASE("until it is made, an order can be amended at its own prices, or voide
   c.post("/orders/1/void", json::object());
   CHECK(c.get("/drinks/1")["status"] == "DrinkCanceled");
   c.make(2);
+  CHECK(c.get("/pickups")["page"]["totalElements"] == 1);
+  CHECK(c.get("/pickups/2")["status"] == "Made");
   CHECK(c.refusal("/orders/2/amend", one_milk) == "409");
   CHECK(c.refusal("/orders/2/void", json::object()) == "409");
   CHECK(c.receipts(&receipt::amt) == numbers{17000, 17000, -17000, 2000, -2000});
   CHECK(c.receipts(&receipt::pickup_number) == numbers{1, 2, 1, 1, 1});
   c.node.verify();
+}
+
+TEST_CASE("the late undo of an amendment leaves the next one as it is") {
+  cafe c;
+  c.sell();
+  c.node.send(1, receipt_drink{});
+  c.node.send(1, lock_drink{});
+  c.post("/orders/1/amend", one_milk);
+  CHECK_FALSE(c.node.try_send(1, finish_drink{}));
+  c.node.send(1, unlock_drink{});
+  c.node.send(1, finish_drink{});
+  CHECK(c.get("/drinks/1")["productName"] == "Milk");
 }
 
 TEST_CASE("an order with as many receipts as it can have can still be refunded") {

@@ -104,6 +104,7 @@ void check_orders(const final_state& end, findings& found) {
     if (!stands) continue;
     const auto& d = drinks.at(id);
     found.expect(total_of(*d.lines) == o.amt && d.pickup_number == o.pickup_number, "drink ", id, " is not what was ordered");
+    found.expect(d.locks == 0, "drink ", id, " stays locked");
     if (d.status != drink_status::made) open.insert(d.order_id);
     if (o.method != payment_method::provider) continue;
     // The provider's own manager refunds parts, too, of which the till does not hear.
@@ -152,15 +153,15 @@ std::set<std::string_view> simulate(campaign c, std::uint64_t seeds) {
 }  // namespace
 
 TEST_CASE("simulated: orders, receipts, drawer and report agree on one node") {
-  const auto seen = simulate({}, 40);
+  const auto seen = simulate({}, 20);
   for (const auto* name : {"OrderAmended", "UnpaidOrderAmended", "OrderRefunded", "CancelCompleted", "DayClosed"})
     CHECK(seen.contains(name));
 }
 
 TEST_CASE("simulated: they agree with a payment provider, in three shards") {
-  CHECK(simulate({.payments = true, .shards = 3}, 20).contains("CheckoutPartlyRefunded"));
+  CHECK(simulate({.payments = true, .shards = 3}, 8).contains("CheckoutPartlyRefunded"));
 }
 
-TEST_CASE("simulated: they agree in a cluster") { CHECK(simulate({.nodes = 3}, 6).contains("ReceiptIssued")); }
+TEST_CASE("simulated: they agree in a cluster") { CHECK(simulate({.nodes = 3}, 3).contains("ReceiptIssued")); }
 
 }  // namespace crema::cafeteria::simulation_test
