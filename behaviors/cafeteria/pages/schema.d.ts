@@ -882,6 +882,34 @@ export type components = {
             /** @enum {string} */
             readonly status: "PaymentApproved" | "PaymentCanceled";
         };
+        /** pickup */
+        pickup: {
+            readonly _links?: {
+                [key: string]: {
+                    href: string;
+                    templated?: boolean;
+                };
+            };
+            /**
+             * @description When it came to be.
+             * @example 2021-02-25T04:28:24.716+0000
+             */
+            readonly createTime: string;
+            /**
+             * Format: date
+             * @description The business day of the sale.
+             */
+            readonly day?: string | null;
+            /** Format: int64 */
+            readonly id?: number;
+            /**
+             * Format: int64
+             * @description It begins at 1 on each business day.
+             */
+            readonly pickupNumber?: number | null;
+            /** @enum {string} */
+            readonly status: "PaymentApproved" | "Receipted" | "Made" | "DrinkCanceled" | "HandedOver";
+        };
         /** picture */
         picture: {
             readonly _links?: {
