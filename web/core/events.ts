@@ -194,6 +194,8 @@ class Stream implements Source {
     const path = withQuery(this.path, `follow=true&from=${this.place}`);
     const answer = await ask(path, { headers: NDJSON, signal, cache: "no-store" });
     const history = answer.headers.get("Crema-History");
+    // Without a place, events may have been missed. Tabs that still take the stream for open have to read their data again.
+    if (this.place === "end" && this.silences < 2) this.tellState("connecting");
     this.place = answer.headers.get("Crema-From") ?? this.place;
     if (this.silences < 2) this.tellState("open"); // a proxy may pass the head on, and hold back the rest
     const waiting: string[] = [];

@@ -52,6 +52,17 @@ function reading(t: TestContext, answer: (end: AbortSignal) => Promise<number>, 
   return { shown, it: new Reading(shown, answer, () => isFollowed, end.signal) };
 }
 
+test("a tab that begins to read at the end makes the other tabs read their data again", async t => {
+  const otherTab = new BroadcastChannel("crema /events");
+  t.after(() => otherTab.close());
+  const heard: StreamState[] = [];
+  otherTab.onmessage = ({ data }) => data.state && heard.push(data.state);
+  streaming();
+  following(t);
+  await until(() => heard.includes("open"));
+  assert.deepEqual(heard, ["connecting", "open"]);
+});
+
 test("a silent stream is opened anew at its place; if it stays silent, the page says so until a heartbeat comes", async t => {
   const pass = clockOf(t);
   const node = streaming();
