@@ -58,7 +58,7 @@ std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& to
     if (!is_listed && known.status == refund_status::unknown && now.ms - known.requested_at.ms >= completes_within_ms)
       changes.emplace_back(known).status = refund_status::failed;
   }
-  std::ranges::stable_partition(changes, [](const auto& r) { return r.status == refund_status::failed; });
+  std::stable_partition(changes.begin(), changes.end(), [](const auto& r) { return r.status == refund_status::failed; });
   return changes;
 }
 
