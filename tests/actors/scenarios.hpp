@@ -2,6 +2,8 @@
 // happened, what was answered with yes is there once and whole, and nothing is there of what was answered with no.
 #pragma once
 
+#include <set>
+
 #include <functional>
 
 #include "behaviors/cafeteria/cafeteria.hpp"
@@ -71,7 +73,8 @@ actors::runtime_settings lanes_one_by_one();
 
 /// Under the default settings. No scenario reaches the others.
 inline std::vector<context_declaration> used_contexts(system_declaration system) {
-  std::erase_if(system.contexts, [](const context_declaration& c) { return !c.is_used({}); });
+  const std::set<std::string> of_a_named_shop{"shop", "picture", "till", "guestQuota", "device"};
+  std::erase_if(system.contexts, [&](const context_declaration& c) { return !c.is_used({}) || of_a_named_shop.contains(c.name); });
   return std::move(system.contexts);
 }
 

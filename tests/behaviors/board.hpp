@@ -110,6 +110,8 @@ class board {
     auto& last = dealt_[{context, shard}];
     return last = next_number(last, {shard, shards_});
   }
+  /// No timer goes off.
+  bool is_time_stopped = false;
   /// Commands that went to another shard.
   std::set<std::string_view> crossings;
 
@@ -159,7 +161,7 @@ class board {
       if (!queue.empty() && is_free(r.to)) routes.push_back(r);
     std::vector<std::size_t> due;
     for (std::size_t i = 0; i < timers_.size(); ++i)
-      if (may_go_off(timers_[i])) due.push_back(i);
+      if (!is_time_stopped && may_go_off(timers_[i])) due.push_back(i);
     if (routes.empty() && due.empty()) return false;
     const auto chosen = static_cast<std::size_t>(random.below(routes.size() + due.size()));
     if (chosen < routes.size())

@@ -13,6 +13,7 @@ namespace {
 
 // What some settings ask of others, whatever is changed.
 const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example", "--set"},
+                                {"notify.smtp.from", "shop@example.com", "--set"},
                                 {"trace.otlp.url", "https://collector.example", "--set"},
                                 {"http.managementToken", "s3cret", "--set"},
                                 {"http.certificateFile", "certificate.pem", "--set"},
@@ -52,6 +53,7 @@ TEST_CASE("settings: given one that is changed, when the members are filled, the
   for (const auto& changed : all.all()) {
     sources from{{}, {}, company};
     if (changed.name == "security.keysUrl") from.flags.push_back({"security.keysFile", "", "--set"});  // the keys come from one of them
+    if (changed.name == "security.ownerLink") from.flags.push_back({"security.devices", "true", "--set"});
     from.flags.push_back({changed.name, another_value(changed, load(all, from).get(changed.name)), "--set"});
     const auto v = load(all, from);
     CAPTURE(changed.name, value_text(v.get(changed.name)));

@@ -33,8 +33,12 @@ class AsOneNode:
     def session(self):
         return self.door.session
 
+    @property
+    def as_manager(self):
+        return self.door.as_manager
+
     def get(self, path, **options):
-        return self.door.get(path, headers=self.door.as_manager, **options)
+        return self.door.get(path, **{"headers": self.as_manager, **options})
 
     def kill9(self):
         self.dead = self.rng.choice([self.cluster.leader(), *self.cluster.running()])

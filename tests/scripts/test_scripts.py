@@ -158,7 +158,8 @@ def test_the_tests_say_what_runs_and_what_is_left(tmp_path):
     assert "1 tests failed out of 3" in summary and process.returncode != 0
 
 
-def test_what_is_left_out_is_named(tmp_path):
+def test_what_is_left_out_is_named(tmp_path, monkeypatch):
+    monkeypatch.delenv("CREMA_SKIP_NIGHTLY", raising=False)
     shutil.copy(REPOSITORY / "conftest.py", tmp_path)
     (tmp_path / "test_disk.py").write_text("import pytest\ndef test_full(): pytest.skip('needs root')\n")
     done = subprocess.run([sys.executable, "-m", "pytest", "-q"], cwd=tmp_path, capture_output=True, text=True)

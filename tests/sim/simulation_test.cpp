@@ -12,7 +12,7 @@ namespace {
 
 /// A run without a fault, whose disk is tampered with in the end.
 findings found_after(const story& s, std::function<void(storage::store&)> tamper) {
-  run_plan plan{1, {}, {}};  // in which the first two orders were taken
+  run_plan plan{1, {}, {}};
   plan.tamper = std::move(tamper);
   return run(s, plan).found;
 }
@@ -27,6 +27,12 @@ void change(storage::store& disk, const std::function<void(storage::transaction&
   const auto t = disk.write();
   how(*t);
   t->commit();
+}
+
+/// Some orders are refused, and their numbers stay unused.
+std::uint64_t order_after(std::uint64_t number, const storage::snapshot& data) {
+  while (!data.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, ++number))) REQUIRE(number < 100);
+  return number;
 }
 
 }  // namespace
@@ -88,23 +94,28 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
 }
 
 TEST_CASE("simulation: given a state row is changed behind its journal, then the fold and verify notice") {
-  const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
-    change(disk, [](storage::transaction& t) {
-      const auto key = storage::row_key({false, stored_id_of("order")}, 1);
-      std::string other(*t.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, 2)));
-      t.put(storage::table::state, key, other);
+  std::uint64_t first = 0;
+  const auto found = found_after(story_of("cafeteria"), [&](storage::store& disk) {
+    change(disk, [&](storage::transaction& t) {
+      first = order_after(0, t);
+      const std::string other(*t.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, order_after(first, t))));
+      t.put(storage::table::state, storage::row_key({false, stored_id_of("order")}, first), other);
     });
   });
-  CHECK(mentions(found, "order/1 is not the fold of its journal"));
-  CHECK(mentions(found, "verify: The state row of order/1"));
+  CHECK(mentions(found, "order/" + std::to_string(first) + " is not the fold of its journal"));
+  CHECK(mentions(found, "verify: The state row of order/" + std::to_string(first)));
 }
 
 TEST_CASE("simulation: given a view row is gone, then the story and verify notice") {
-  const auto found = found_after(story_of("cafeteria"), [](storage::store& disk) {
-    change(disk, [](storage::transaction& t) { t.erase(storage::table::views, storage::row_key({true, stored_id_of("mypage")}, 1)); });
+  std::uint64_t first = 0;
+  const auto found = found_after(story_of("cafeteria"), [&](storage::store& disk) {
+    change(disk, [&](storage::transaction& t) {
+      first = order_after(0, t);
+      t.erase(storage::table::views, storage::row_key({true, stored_id_of("mypage")}, first));
+    });
   });
-  CHECK(mentions(found, "order 1 lacks its payment, its drink or a page"));
-  CHECK(mentions(found, "verify: The view row mypage/1 is missing"));
+  CHECK(mentions(found, "order " + std::to_string(first) + " lacks its payment, its drink or a page"));
+  CHECK(mentions(found, "verify: The view row mypage/" + std::to_string(first) + " is missing"));
 }
 
 TEST_CASE("simulation: given a message stays in the outbox, then verify notices") {

@@ -52,6 +52,7 @@ def visit(browser, request):
     pictures.mkdir(parents=True, exist_ok=True)
     for i, page in enumerate(page for context in contexts for page in context.pages):
         page.screenshot(path=pictures / f"{request.node.name.replace('/', '-')}-{i}.png")
+        page.close()  # closing a context with open pages has hung, with Chromium 156
     for context in contexts:
         context.close()
     assert said == [], "the browser complained"

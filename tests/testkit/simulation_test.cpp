@@ -4,6 +4,8 @@
 #include <catch2/catch.hpp>
 #include <set>
 
+#include "behaviors/cafeteria/counter.hpp"
+#include "behaviors/cafeteria/placing.hpp"
 #include "tests/support/environment_variable.hpp"
 #include "tests/support/systems.hpp"
 #include "tests/testkit/box_office.hpp"
@@ -35,7 +37,13 @@ simulation_report found_and_repeated(simulation& s) {
 TEST_CASE("kit: given each of Crema's systems, when it is driven from its declaration alone, then it passes and accepts every command") {
   for (const auto& name : system_names()) {
     CAPTURE(name);
-    CHECK_NOTHROW(simulation([&] { return find_system(name); }).seeds(20).run());
+    simulation s([&] { return find_system(name); });
+    // A basket must match the menu, which generated values do not. The café has a simulation of its own (cafe_tests).
+    if (name == "cafeteria") {
+      using namespace cafeteria;
+      s.may_never_accept<place_basket>().may_never_accept<pay_order>().may_never_accept<amend_order>().may_never_accept<refund_order>();
+    }
+    CHECK_NOTHROW(s.seeds(20).run());
   }
 }
 

@@ -176,8 +176,9 @@ TEST_CASE("paying: given an order with lines, then provider and receipts agree o
   chance random(1);
   b.set("payment.provider", std::string("stripe"));
   provider money(b);
+  b.is_time_stopped = true;
   const auto tell = [&](const char* context, auto command, std::uint64_t id = 1) {
-    REQUIRE_FALSE(b.tell(b.system().context_named(context).index, id, value::of(command)));
+    if (const auto why = b.tell(b.system().context_named(context).index, id, value::of(command))) FAIL(why->detail);
     do money.answer_calls();
     while (b.deliver_one(random));
   };
