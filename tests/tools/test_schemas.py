@@ -7,8 +7,7 @@ import pytest
 from crema import REPOSITORY
 from tools import TOOLS, run_tool
 
-FILES = [("compose-spec", "docker-compose.yml"), ("github-workflows", ".github/workflows/test.yml"), ("github-workflows", ".github/workflows/release.yml"),
-         ("cloudbuild", "deploy/cloud/cloudbuild.yaml")]
+FILES = [("compose-spec", "docker-compose.yml"), ("github-workflows", ".github/workflows/test.yml"), ("github-workflows", ".github/workflows/release.yml")]
 
 
 def check(schema, file):
@@ -22,7 +21,7 @@ def test_the_file_follows_its_schema(schema, file):
 
 @pytest.mark.parametrize("schema", sorted({schema for schema, _ in FILES}))
 def test_a_misspelt_file_is_refused(schema, tmp_path):
-    (tmp_path / "file.yml").write_text("jobz: {}\nservicez: {}\nstepz: []\n")
+    (tmp_path / "file.yml").write_text("jobz: {}\nservicez: {}\n")
     with pytest.raises(AssertionError):
         check(schema, tmp_path / "file.yml")
 

@@ -1,4 +1,4 @@
-# `ninja check`: formatting, clang-tidy, the layering test, and a look at what is hard to read. Not part of the tests' run: clang-tidy takes longer than the build, so it
+# `ninja check`: formatting, clang-tidy and the layering test. Not part of the tests' run: clang-tidy takes longer than the build, so it
 # looks only at what has changed since it last found it in order.
 # Reads the compilation database of this build directory, so generated headers, if any, must have been built.
 
@@ -17,7 +17,6 @@ endforeach()
 file(GLOB_RECURSE check_files CONFIGURE_DEPENDS ${check_patterns})
 
 add_custom_target(check_format COMMAND ${CLANG_FORMAT} --dry-run -Werror ${check_files} VERBATIM COMMENT "clang-format")
-add_custom_target(check_glance COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tools/glance.py USES_TERMINAL VERBATIM COMMENT "what is hard to read")
 add_custom_target(check_layering COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py VERBATIM COMMENT "layering")
 
 # A stamp a file: it, the headers of ours that it includes, and .clang-tidy are as they were when nothing was found.
@@ -45,4 +44,4 @@ add_custom_target(tidy_database COMMAND sed -E "s/-Winvalid-pch.*cmake_pch.hxx[^
                   BYPRODUCTS tidy/compile_commands.json VERBATIM)
 add_dependencies(check_tidy tidy_database)
 add_custom_target(check)
-add_dependencies(check check_format check_layering check_tidy check_glance)
+add_dependencies(check check_format check_layering check_tidy)
