@@ -19,15 +19,18 @@ std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t
 result<page> stored_queries::list(collection_ref from, const page_request& request) const {
   return query([&](const auto& now) -> result<page> {
     if (auto why = derived_.refusal(now, resource_of(system_, from).id)) return std::move(*why);
-    return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_);
+    const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
+    return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_, {&system_.formats, std::cref(unfinished)});
   });
 }
 
 result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
   return query([&](const auto& now) -> result<page> {
-    if (auto why = derived_.refusal(now, resource_of(system_, from).id, &finder)) return std::move(*why);
-    return storage::find_in_any_spelling(now, system_.formats, resource_of(system_, from), finder, arguments, request, sort_rows_max_);
+    const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
+    if (auto why = unfinished(finder)) return std::move(*why);
+    return storage::find_rows(now, resource_of(system_, from), finder, arguments, request, sort_rows_max_,
+                              {&system_.formats, std::cref(unfinished)});
   });
 }
 

@@ -112,7 +112,7 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.clock_settle, "runtime.clockSettleMs", integer(0, hour_ms, "ms"),
        "How long a jumped clock must stay where it is before the node follows it.");
   bind(s.sort_rows_max, "runtime.sortRowsMax", integer(100, 10000000),
-       "Rows that a list with ?sort=, or a sum, may read. Above it, the request is refused.");
+       "Rows that a page may sort or pass over where no index serves, and groups of a sum. Above it, the request is refused.");
   bind(s.build_step_size, "runtime.buildStepSize", integer(1, 100000),
        "Records, rows or index entries in one step of building a view or a finder. Larger steps finish sooner and delay commands more.");
   bind(s.sweep_page_size, "runtime.sweepPageSize", integer(1, 10000),

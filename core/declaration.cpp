@@ -257,7 +257,8 @@ void check_sweep(const system_declaration& system, const sweep_declaration& s) {
   if (receiver == nullptr) mistake("nobody handles the command of " + it);
   const auto& r = *receiver->resource;
   const auto* const finder = find_by<&finder_declaration::name>(r.finders, s.finder);
-  if (finder == nullptr || finder->sum_of) mistake(it + "needs a finder '" + s.finder + "' of '" + receiver->name + "'");
+  if (finder == nullptr || finder->sum_of || finder->is_index)
+    mistake(it + "needs a finder '" + s.finder + "' of '" + receiver->name + "'");
   if (s.arguments.size() != finder->fields.size())
     mistake(it + "needs " + std::to_string(finder->fields.size()) + " arguments for '" + s.finder + "'");
   const auto sample = with_samples_in_lists(*s.command, 1);
@@ -599,16 +600,36 @@ finder_declaration detail::looking_inside(finder_declaration finder, const recor
   return finder;
 }
 
+// Behind an equal field, its keys begin with that value as a finder's do. So a customer's entries of all indexes share a page.
+finder_declaration detail::index_on(const resource_declaration& r, std::vector<std::size_t> fields) {
+  constexpr std::size_t fields_max = 4;  // so many long texts fit in a key
+  const auto it = "an index of '" + r.collection + "' ";
+  if (fields.size() > fields_max) mistake(it + "has more than " + std::to_string(fields_max) + " fields");
+  std::string names;
+  for (const auto at : fields) {
+    if (at >= r.row->fields.size()) mistake(it + "names a member that is not in the field list");
+    const auto& f = r.row->fields[at];
+    if (f.has_parts() || f.hidden)
+      mistake(it + "names '" + std::string(f.name) + "'; only a visible field without parts can be filtered by");
+    if (std::ranges::count(fields, at) > 1) mistake(it + "names '" + std::string(f.name) + "' twice");
+    names.append(names.empty() ? "" : ",").append(f.stored_key());
+  }
+  const bool up_to = fields.size() == 1 || r.row->fields[fields.back()].kind == field_kind::literal;
+  return {.name = "index(" + names + ")", .fields = std::move(fields), .up_to = up_to, .is_index = true};
+}
+
 finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
                                   std::vector<std::size_t> group_by) {
   const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
-  if (at == r.finders.end()) mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
+  if (at == r.finders.end() && !finder.empty())
+    mistake("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
   for (const auto& f : r.row->fields)
     if (f.kind != field_kind::integer && !f.is_money && !f.nullable)
       mistake("'" + name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
   for (const auto by : group_by)
     if (by < r.row->fields.size() && r.row->fields[by].has_parts())
       mistake("'" + name + "' cannot group by '" + std::string(r.row->fields[by].name) + "'; give the row a field of its own to group by");
+  if (finder.empty()) return {std::move(name), {}, false, true, {}, r.finders.size(), std::move(group_by)};
   return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
 }
 

@@ -27,25 +27,11 @@ std::vector<std::string_view> currencies_of(const value& row) {
 
 }  // namespace
 
-bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order) {
-  const auto is_older = [](const stored_row& x, const stored_row& y) { return std::pair(x.created, x.id) < std::pair(y.created, y.id); };
-  for (const auto& by : order) {
-    if (by.by_creation) return by.descending ? is_older(b, a) : is_older(a, b);
-    const auto key = [&](const stored_row& r) {
-      const auto s = by.field ? r.row.type().fields[*by.field].get(r.row.data()) : scalar(static_cast<std::int64_t>(r.id));
-      return std::pair(!std::holds_alternative<std::monostate>(s), ordered_key(s));  // null is less than any value
-    };
-    const auto x = key(a), y = key(b);
-    if (x != y) return by.descending ? y < x : x < y;
-  }
-  return is_older(a, b);
-}
-
-void cut_page(std::vector<stored_row>& rows, const page_request& request) {
-  std::erase_if(rows, [&](const stored_row& r) { return r.id <= request.after; });
-  std::sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) { return comes_before(a, b, request.sort); });
-  rows.erase(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(request.offset, rows.size())));
-  if (rows.size() > request.limit) rows.resize(request.limit);
+bool row_filter::accepts(const scalar& own) const {
+  const auto other = operand.view();
+  if (own == other) return is != comparison::greater && is != comparison::less;
+  if (is == comparison::equal || own == scalar()) return false;
+  return (own < other) == (is == comparison::less || is == comparison::at_most);
 }
 
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {

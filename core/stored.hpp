@@ -15,6 +15,7 @@
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 #include "base/telemetry/trace_context.hpp"
+#include "core/owned_scalar.hpp"
 
 namespace crema {
 
@@ -44,25 +45,43 @@ using shard_mask = std::bitset<64>;
 /// "0, 3"
 std::string list_shards(shard_mask shards);
 
+enum class comparison : std::uint8_t { equal, greater, at_least, less, at_most };  // FROZEN: nodes send them
+
+struct row_filter {
+  std::size_t field = 0;  ///< position in the field list
+  comparison is = comparison::equal;
+  owned_scalar operand;
+
+  /// Null is in no range.
+  bool accepts(const scalar& own) const;
+};
+
+/// A place between two rows of a list, the same in both directions: among rows with these values, between the numbers `id` and `id + 1`.
+struct page_position {
+  std::uint64_t id = 0;
+  std::vector<owned_scalar> values{};  ///< one for each sort key before the number
+};
+
 struct page_request {
   std::uint64_t offset = 0;
   std::uint32_t limit = 20;
-  std::vector<sort_key> sort;  ///< the first counts most; of rows that are equal by all, the oldest is first
-  std::uint64_t after = 0;     ///< only rows with greater numbers; sorted by number, that is how all are read, page after page
-  std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();  ///< of `find`: matches counted at the most
-  shard_mask without_shards = {};                                        ///< their rows are left out
+  std::vector<sort_key> sort;          ///< see row_order
+  std::vector<page_position> after{};  ///< `end` of the page before; in the reversed order, `begin` of the page behind
+  /// Set by a thread that must not be held up: index entries that are counted at the most. Nothing is read that no index serves.
+  std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();
+  shard_mask without_shards = {};  ///< their rows are left out
+  std::vector<row_filter> filters{};
+  std::uint64_t count_limit = std::numeric_limits<std::uint64_t>::max();  ///< more matches in a shard need not be counted
 };
 
 struct page {
   std::vector<stored_row> rows;
   std::uint64_t total = 0;
-  bool complete = true;  ///< false: there are more matches than scan_limit, and this is no answer
+  bool complete = true;                       ///< false: scan_limit was in the way, and this is no answer
+  bool is_counted = true;                     ///< false: `total` means nothing
+  bool has_more = false;                      ///< rows follow
+  std::vector<page_position> begin{}, end{};  ///< one position; in a list by creation, one for each shard
 };
-
-/// In the order of a page: by its keys, and then the oldest first.
-bool comes_before(const stored_row& a, const stored_row& b, const std::vector<sort_key>& order);
-/// Sorts the rows as the request wants them, and keeps those of its page.
-void cut_page(std::vector<stored_row>& rows, const page_request& request);
 
 /// A collection: of a context's aggregates or of a view.
 struct collection_ref {

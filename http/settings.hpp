@@ -45,7 +45,7 @@ struct server_settings {
   std::uint32_t page_size_default = 20;
   std::uint32_t page_size_max = 1000;
   std::uint32_t plain_array_max = 1000;
-  std::uint64_t deep_offset = 10000;  ///< pages that start beyond it, and sorted ones, leave the io threads
+  std::uint64_t deep_offset = 10000;  ///< pages that start beyond it, and those that no index serves, leave the io threads
 
   std::size_t webhook_body_bytes_max = 262144;  ///< in place of body_bytes_max
   std::uint32_t prefer_wait_max_s = 30;

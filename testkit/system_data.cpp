@@ -68,7 +68,8 @@ std::vector<reference_row> system_data::search(const record_type& row, std::stri
   const auto finder = std::ranges::find(resource->finders, name, &finder_declaration::name);
   if (finder == resource->finders.end()) {
     std::string known;
-    for (const auto& f : resource->finders) known.append(known.empty() ? "" : ", ").append(f.name);
+    for (const auto& f : resource->finders)
+      if (!f.is_index) known.append(known.empty() ? "" : ", ").append(f.name);
     throw failure(resource->collection + " has no finder '" + std::string(name) + "'; it has " + (known.empty() ? "none" : known), where);
   }
   if (arguments.size() != finder->fields.size())

@@ -37,7 +37,7 @@ bool has_manager_device(front_door& door, collection_ref rows, const std::stop_t
       const auto& d = *row.row.as<devices::device>();
       if (d.status == devices::device_status::active && d.role == identity::manager && d.history == door.history()) return true;
     }
-    wanted.after = found->rows.back().id;
+    wanted.after = found->end;
   }
 }
 

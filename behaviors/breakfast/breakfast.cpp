@@ -50,7 +50,8 @@ system_declaration breakfast() {
   s.context<pay>("pay", "pay", "pays")
       .handles<approve_pay, void_pay, cancel_pay>()
       .records<paid, canceled>()
-      .finder("findByOrderid", &pay::order_id);
+      .finder("findByOrderid", &pay::order_id)
+      .index(&pay::amount);
 
   s.context<delivery>("delivery", "delivery", "deliveries")
       .handles<prepare_delivery, start_delivery, start_if_resumed, complete_delivery, cancel_delivery, resume_delivery, put_back_delivery>()

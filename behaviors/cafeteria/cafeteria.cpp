@@ -76,6 +76,9 @@ system_declaration cafeteria() {
       .on_action<refund_order>("refund", can_be_refunded)
       .finder("findByPhoneNumber", &order::phone_number)
       .finder_among("findByStatus", &order::status, {"AwaitingPayment"})
+      .index(&order::create_time)
+      .index(&order::amt)
+      .index(&order::product_name, &order::amt)
       .lets_own("customer", &order::phone_number, {"read", "create", "OrderCanceled"})
       .lets_own(anonymous_role, &order::guest_digest, {"read", "create", "OrderCanceled"})
       .lets("barista", {"read", "create", "pay", "amend", "void"});
@@ -277,6 +280,8 @@ system_declaration cafeteria() {
       .finder("findByDay", &receipt::day)
       .finder("findByDayAndPickupNumber", &receipt::day, &receipt::pickup_number)
       .finder("findByOrderId", &receipt::order_id)
+      .index(&receipt::day)
+      .index(&receipt::amt)
       .lets("barista", {"read"});
 
   s.view<closed_day>("report", "closedDay", "closedDays")
@@ -293,7 +298,12 @@ system_declaration cafeteria() {
       .sum("sumOfMonthByDay", "findByYyyymm", &daily_sale::day)
       .sum("sumOfMonthByProduct", "findByYyyymm", &daily_sale::product_name)
       .sum("sumOfMonthByDayAndProduct", "findByYyyymm", &daily_sale::day, &daily_sale::product_name)
-      .sum("sumOfDayByProduct", "findByDay", &daily_sale::product_name);
+      .sum("sumOfDayByProduct", "findByDay", &daily_sale::product_name)
+      .index(&daily_sale::day)
+      .sum_all("sum")
+      .sum_all("sumByDay", &daily_sale::day)
+      .sum_all("sumByProduct", &daily_sale::product_name)
+      .sum_all("sumByDayAndProduct", &daily_sale::day, &daily_sale::product_name);
 
   kakaotalk::declare(s);
   devices::declare(s, {"barista", "display", "manager"});

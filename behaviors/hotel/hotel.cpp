@@ -57,6 +57,7 @@ system_declaration hotel() {
       .only_reads<check_room>()
       .on_remove<cancel_booking>()
       .finder("findByRoomId", &book::room_id)
+      .index(&book::start_date)
       .lets_own("guest", &book::guest_id, {"read", "create", "remove"})
       .lets_own("host", &book::host_id, {"read", "remove"});
 

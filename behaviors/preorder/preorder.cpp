@@ -20,6 +20,8 @@ system_declaration preorder() {
       .placed_by<reserve>(&reserve::user_id)
       .asks<pay_reservation>()
       .on_remove<cancel_reservation>()
+      .index(&reservation::created_at)
+      .index(&reservation::user_id, &reservation::created_at)
       .lets_own("customer", &reservation::user_id, {"read", "create", "remove"});
 
   s.context<payment>("payment", "payment", "payments")

@@ -34,6 +34,7 @@ system_declaration rewards() {
       .on_status<exchange_wallet>("Exchanged")
       .asks<exchange_gift>()
       .finder("findByCustomerId", &wallet::customer_id)
+      .index(&wallet::status)
       .lets_own("customer", &wallet::customer_id, {"read", "Exchanged"});
 
   s.context<gift>("gift", "gift", "gifts").handles<exchange_gift, return_gift>().records<gift_exchanged, gift_returned>();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "core/codec.hpp"
+#include "core/row_order.hpp"
 
 namespace crema::cluster {
 
@@ -78,28 +79,16 @@ command_answer read_answer(wire::reader& in, std::uint8_t flags, const type_cata
   return a;
 }
 
-// Its first byte is its place in the variant.
-void put_scalar(std::string& out, const scalar& s) {
-  encoder put{out};
-  put(static_cast<std::uint8_t>(s.index()));
-  if (const auto* n = std::get_if<std::int64_t>(&s)) put(wire::zigzag(*n));
-  if (const auto* d = std::get_if<decimal>(&s)) put(wire::zigzag(d->whole), d->millionths);
-  if (const auto* yes = std::get_if<bool>(&s)) put(*yes);
-  if (const auto* text = std::get_if<std::string_view>(&s)) put(*text);
+// A literal travels as its id.
+void put_operand(std::string& out, const field_spec& f, const scalar& s) {
+  const auto* const position = std::get_if<std::int64_t>(&s);
+  put_scalar(out, position != nullptr && f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *position))} : s);
 }
 
-scalar read_scalar(wire::reader& in) {
-  switch (in.byte()) {
-    case 0: return {};
-    case 1: return wire::unzigzag(in.varint());
-    case 2: {
-      const auto whole = wire::unzigzag(in.varint());
-      return decimal(whole, static_cast<std::uint32_t>(in.varint()));
-    }
-    case 3: return in.varint() != 0;
-    case 4: return in.bytes();
-    default: throw decode_error("a query has a value of a kind that there is not");
-  }
+scalar read_operand(wire::reader& in, const field_spec& f) {
+  const auto s = read_scalar(in);
+  const auto* const id = std::get_if<std::int64_t>(&s);
+  return id != nullptr && f.kind == field_kind::literal ? literal_with(f, static_cast<stored_id>(*id)) : s;
 }
 
 collection_ref read_collection(wire::reader& in, const system_declaration& system) {
@@ -148,19 +137,21 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
   const auto& resource = resource_of(system, q.from);
-  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.after, r.scan_limit, r.sort.size());
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.sort.size());
   for (const auto& key : r.sort) {
     const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
     wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
   }
+  put_positions(out, r.after);
+  encoder{out}(r.filters.size());
+  for (const auto& filter : r.filters) {
+    const auto& f = resource.row->fields.at(filter.field);
+    encoder{out}(f.id, filter.is);
+    put_operand(out, f, filter.operand.view());
+  }
   if (q.finder == nullptr) return;
   encoder{out}(q.finder->id);
-  for (std::size_t i = 0; i < q.arguments.size(); ++i) {
-    const auto* const position = std::get_if<std::int64_t>(&q.arguments[i]);
-    const auto& f = q.finder->parameter(*resource.row, i);
-    put_scalar(out,
-               position != nullptr && f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *position))} : q.arguments[i]);
-  }
+  for (std::size_t i = 0; i < q.arguments.size(); ++i) put_operand(out, q.finder->parameter(*resource.row, i), q.arguments[i]);
 }
 
 page_query read_page_query(wire::reader& in, const system_declaration& system) {
@@ -168,20 +159,22 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   q.from = read_collection(in, system);
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
-  decoder{in}(r.offset, r.limit, r.after, r.scan_limit);
+  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit);
   for (auto left = in.varint(); left > 0; --left) {
     const auto key = in.varint();
     r.sort.push_back(
         {key < 4 ? std::nullopt : std::optional(required(position_of(resource.row->fields, key / 2 - 2))), key % 2 != 0, key / 2 == 1});
   }
+  r.after = read_positions(in);
+  for (auto left = in.varint(); left > 0; --left) {
+    const auto field = required(position_of(resource.row->fields, in.varint()));
+    const auto is = static_cast<comparison>(in.byte());
+    if (is > comparison::at_most) throw decode_error("a query has a comparison that there is not");
+    r.filters.push_back({field, is, owned_scalar(read_operand(in, resource.row->fields[field]))});
+  }
   if (in.done()) return q;
   q.finder = &resource.finders[required(position_of(resource.finders, in.varint()))];
-  for (std::size_t i = 0; i < q.finder->fields.size(); ++i) {
-    auto& argument = q.arguments.emplace_back(read_scalar(in));
-    const auto* const id = std::get_if<std::int64_t>(&argument);
-    const auto& f = q.finder->parameter(*resource.row, i);
-    if (id != nullptr && f.kind == field_kind::literal) argument = literal_with(f, static_cast<stored_id>(*id));
-  }
+  for (std::size_t i = 0; i < q.finder->fields.size(); ++i) q.arguments.push_back(read_operand(in, q.finder->parameter(*resource.row, i)));
   return q;
 }
 

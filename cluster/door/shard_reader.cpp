@@ -15,6 +15,7 @@
 #include "actors/stored_queries.hpp"
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
+#include "core/row_order.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -197,7 +198,9 @@ class shard_server {
     const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
                                                 : queries_.list(wanted.from, wanted.request);
     if (!found) return found.why();
-    auto out = encode(found->complete, found->total);
+    auto out = encode(found->complete, found->total, found->is_counted, found->has_more);
+    put_positions(out, found->begin);
+    put_positions(out, found->end);
     for (const auto& row : found->rows) put_stored_row(out, row);
     return out;
   }
@@ -542,7 +545,9 @@ result<page> shard_reader::ask_for(const page_query& wanted) const try {
   const auto answer = calls_->call(std::move(asked));
   wire::reader in(answer);
   page found;
-  decoder{in}(found.complete, found.total);
+  decoder{in}(found.complete, found.total, found.is_counted, found.has_more);
+  found.begin = read_positions(in);
+  found.end = read_positions(in);
   while (!in.done()) found.rows.push_back(read_stored_row(in, *resource_of(parts_.replica.system, wanted.from).row));
   return found;
 } catch (const query_refused& e) { return e.why(); }

@@ -10,7 +10,9 @@
 
 #include <crema/placement.hpp>
 #include "cluster/door/command_desk.hpp"
+#include "cluster/door/merged_page.hpp"
 #include "cluster/host/cluster_status.hpp"
+#include "core/row_order.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/reference_part.hpp"
@@ -52,16 +54,11 @@ rejection naming(shard_mask missing, rejection why) {
   return why;
 }
 
-// Each side keeps its own order, also where that differs from `order` by a little: concurrent requests may get their numbers and their
-// times in different orders. So a longer page always begins with a shorter one. std::merge would require sorted ranges.
-std::vector<stored_row> first_of_both(std::vector<stored_row> a, std::vector<stored_row> b, const std::vector<sort_key>& order,
-                                      std::size_t count) {
-  std::vector<stored_row> both;
-  for (auto x = a.begin(), y = b.begin(); both.size() < count && (x != a.end() || y != b.end());) {
-    auto& next = x == a.end() || (y != b.end() && comes_before(*y, *x, order)) ? y : x;
-    both.push_back(std::move(*next++));
-  }
-  return both;
+bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
+  return std::ranges::all_of(filters, [&](const row_filter& filter) {
+    const auto& f = row.type().fields[filter.field];
+    return filter.is == comparison::equal ? formats.same(f, f.get(row.data()), filter.operand.view()) : filter.accepts(f.get(row.data()));
+  });
 }
 
 // What the finder's index would say.
@@ -229,19 +226,15 @@ std::vector<stored_row> sharded_door::copied_rows(collection_ref from, std::size
   return storage::reference_rows_of(system().contexts[from.index], newest->rows);
 }
 
-// Each shard gives all rows up to the end of the page: which of them are on it, only all together can tell.
 template <class Ask, class Matches>
-result<page> sharded_door::merged(collection_ref from, const page_request& request, const std::vector<sort_key>& order, Ask ask,
-                                  Matches matches) const {
-  auto wanted = request;
-  wanted.offset = 0;
-  const auto part_of = [&](std::size_t shard) -> result<page> {
+result<page> sharded_door::merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const {
+  const auto part_of = [&](std::size_t shard, const page_request& wanted) -> result<page> {
     if (request.without_shards[shard]) {
-      page copy{copied_rows(from, shard, request.without_shards)};
-      std::erase_if(copy.rows, [&](const stored_row& r) { return !matches(r.row); });
-      copy.total = copy.rows.size();
-      cut_page(copy.rows, {.limit = wanted.limit, .sort = order, .after = wanted.after});
-      return copy;
+      if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
+        return foreign_cursor();
+      auto copy = copied_rows(from, shard, request.without_shards);
+      std::erase_if(copy, [&](const stored_row& r) { return !matches(r.row) || !passes(r.row, wanted.filters, system().formats); });
+      return cut_page(std::move(copy), wanted);
     }
     const auto& door = *shards_[shard];
     if (!door.queries_wait({})) return ask(door, wanted);
@@ -250,43 +243,20 @@ result<page> sharded_door::merged(collection_ref from, const page_request& reque
     if (auto* const others = door.others()) others->note_unavailable();
     return naming(shard_mask().set(shard), part.why());
   };
-  if (request.offset + request.limit > parts_.rows_max) {
-    page counted;
-    wanted.limit = 0;
-    for (std::size_t shard = 0; shard < count(); ++shard) {
-      auto part = part_of(shard);
-      if (!part) return part;
-      counted.total += part->total;
-    }
-    if (request.offset >= counted.total) return counted;
-    return rejection::invalid("page", "Of several shards only the first " + std::to_string(parts_.rows_max) +
-                                          " rows can be paged through (runtime.sortRowsMax); use a finder.");
-  }
-  wanted.limit = static_cast<std::uint32_t>(request.offset + request.limit);
-  page all;
-  for (std::size_t shard = 0; shard < count(); ++shard) {
-    auto part = part_of(shard);
-    if (!part) return part;
-    all.total += part->total;
-    all.complete = all.complete && part->complete;
-    all.rows = first_of_both(std::move(all.rows), std::move(part->rows), order, wanted.limit);
-  }
-  all.rows.erase(all.rows.begin(),
-                 all.rows.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(request.offset, all.rows.size())));
-  return all;
+  return merged_page(request, count(), parts_.rows_max, part_of);
 }
 
 result<page> sharded_door::list(collection_ref from, const page_request& request) const {
   const auto ask = [&](const query_port& s, const page_request& wanted) { return s.list(from, wanted); };
-  return merged(from, request, request.sort, ask, [](const value&) { return true; });
+  return merged(from, request, ask, [](const value&) { return true; });
 }
 
 result<page> sharded_door::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {
-  auto order = request.sort;
-  if (order.empty() && finder.up_to) order = {{finder.fields.back(), false}};
+  auto ordered = request;
+  if (ordered.sort.empty() && finder.up_to) ordered.sort = {{finder.fields.back(), false}};
   const auto ask = [&](const query_port& s, const page_request& wanted) { return s.find(from, finder, arguments, wanted); };
-  return merged(from, request, order, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
+  return merged(from, ordered, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
 }
 
 // As the shard has them, with offsets of the whole.

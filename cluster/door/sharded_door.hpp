@@ -24,7 +24,7 @@ class sharded_door final : public front_door {
  public:
   struct parts {
     std::vector<shard_door*> shards;        ///< their doors, which outlive this one
-    std::uint64_t rows_max = 0;             ///< so many of each shard are looked at for one page
+    std::uint64_t rows_max = 0;             ///< so many of each shard are read at a time
     std::uint64_t seed = 0;                 ///< random
     const storage::homes* homes = nullptr;  ///< null where each number says where it lives
     /// Calls back once what the shards have here begins with one moment of all.
@@ -83,7 +83,7 @@ class sharded_door final : public front_door {
   void fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
   template <class Ask, class Matches>
-  result<page> merged(collection_ref from, const page_request& request, const std::vector<sort_key>& order, Ask ask, Matches matches) const;
+  result<page> merged(collection_ref from, const page_request& request, Ask ask, Matches matches) const;
   event_page events_of(std::size_t shard, event_query query) const;
 
   const parts parts_;

@@ -23,7 +23,7 @@ std::optional<stored_row> row_for(const site& s, const request& r, const resourc
   if (r.fetched) return *r.fetched;
   if (r.missing_shards.none()) return s.door.get(entry.ref, id);
   // Only a list can be told which shards to read from a copy.
-  const auto found = s.door.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = id - 1, .without_shards = r.missing_shards});
+  const auto found = s.door.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = r.missing_shards});
   if (!found) throw query_refused(found.why());
   return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
 }
@@ -113,7 +113,8 @@ std::optional<problem> refuse_reading(const site& s, const call& c, const resour
       if (std::find(by->fields.begin(), by->fields.end(), at) != by->fields.end() && asks_for_own(at)) return std::nullopt;
   const auto own = within.own.front();
   const auto& finders = entry.declared->finders;
-  const bool can_search = std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && std::ranges::count(f.fields, own) > 0; });
+  const bool can_search =
+      std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && !f.is_index && std::ranges::count(f.fields, own) > 0; });
   const auto search =
       can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
   return not_allowed("You may read only what is yours: " + search + "ask for one by its number.");

@@ -97,8 +97,8 @@ std::string_view without_searched_values(std::string_view target, std::string& r
   const auto query = target.find('?');
   if (query == std::string_view::npos) return target;
   const auto path = target.substr(0, query);
-  const bool tells =
-      path.find("/search/") != std::string_view::npos || path.find("/session/") != std::string_view::npos || names_webhook(path);
+  const auto has = [&](std::string_view part) { return path.find(part) != std::string_view::npos; };
+  const bool tells = has("/search/") || has("/session/") || names_webhook(path) || !(has("/actuator/") || path.ends_with("/events"));
   if (!tells) return target;
   room = path;
   for (auto rest = target.substr(query); !rest.empty();) {

@@ -198,7 +198,7 @@ std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
 /// A number of at most 63 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
-/// The target as logs and spans may have it: without the values that a finder looks for, which are phone numbers and the like, or that
+/// The target as logs and spans may have it: without the values that a list looks for, which are phone numbers and the like, or that
 /// somebody signs in or returns from a service with. `room` keeps what had to be changed.
 std::string_view without_searched_values(std::string_view target, std::string& room);
 

@@ -67,6 +67,7 @@ json shared_parameters(const server_settings& settings) {
       {"id", parameter("path", "id", true, positive, "The number of the resource.")},
       {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "Which page, from 0.")},
       {"size", parameter("query", "size", false, with(positive, "default", settings.page_size_default), how_many)},
+      {"cursor", parameter("query", "cursor", false, text, "From a link of the same list, in place of `page`.")},
       {"finderSize", parameter("query", "size", false, with(positive, "default", settings.page_size_max), how_many)},
       {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
       {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
@@ -92,9 +93,9 @@ json shared_schemas() {
                              {"outcome", described(text, "Of a request that changes something: `not-done` is certain, `unknown` is not.")},
                              {"field", described(text, "Which field, parameter or header is at fault.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
-  const auto counts = {"size", "totalElements", "totalPages", "number"};
+  const auto total = described(at_least(0), "Left out where counting the matches would take long.");
   return {{"problem", described(problem, "RFC 9457, and what the original services answered with.")},
-          {"page", with(object({{counts, at_least(0)}}), "required", json::array_t(counts.begin(), counts.end()))},
+          {"page", object({{"size", at_least(0)}, {"number", at_least(0)}}, {{"totalElements", total}, {"totalPages", total}})},
           {"link", link_schema()},
           {"links", map_of(schema_ref("link"))},
           {"linksOnly", object({{"_links", schema_ref("links")}})}};

@@ -6,6 +6,7 @@
 #include "base/telemetry/history.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
+#include "http/resources/paging.hpp"
 
 namespace crema::http::openapi {
 
@@ -111,14 +112,38 @@ operation page_operation(const resource_declaration& r, const std::string& summa
   const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
   auto sort =
       query("sort", such_as(list_of(key), json::array({"created,desc"})),
-            "Fields and a direction. Several count in order. `created,desc` is the newest first; without `sort`, the oldest is first.");
+            "Fields and a direction. Several count in order. `created,desc` is the newest first; without `sort`, the oldest is first, "
+            "or the least of an indexed field that has a range.");
   sort["style"] = "form";
   sort["explode"] = true;
-  auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor sort is said.",
+  auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor cursor is given.",
                   or_csv(as_hal(r.collection + "Page")));
   found["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   return {
       r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort, parameter_ref("PreferPartial")})};
+}
+
+// Behind the other parameters, as generated clients take these by position.
+operation with_filters(operation o, const resource_declaration& r, const finder_declaration* f = nullptr) {
+  if (f == nullptr || !f->sum_of) o.parameters.push_back(parameter_ref("cursor"));
+  if (f != nullptr && !f->fields.empty()) {
+    o.description.append(o.description.empty() ? "" : " ").append("It also takes the filters of /" + r.collection + ".");
+    return o;
+  }
+  constexpr const char* meanings[] = {"Exactly this.", "More than this.", "At least this.", "Less than this.", "At most this."};
+  for (const auto& filter : filter_parameters(r)) {
+    auto schema = parameter_schema(r.row->fields[filter.field]);
+    for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
+    o.parameters.push_back(query(filter.name.c_str(), std::move(schema), meanings[static_cast<std::size_t>(filter.is)]));
+  }
+  return o;
+}
+
+json indexed_fields(const resource_declaration& r) {
+  auto names = json::array();
+  for (const auto& f : r.finders)
+    if (f.up_to && f.fields.size() == 1) names.push_back(r.row->fields[f.fields.front()].name);
+  return names;
 }
 
 operation finder_operation(const resource_declaration& r, const finder_declaration& f) {
@@ -137,7 +162,8 @@ operation finder_operation(const resource_declaration& r, const finder_declarati
                               {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
-  o.description = "An array: the numbers of what " + r.finders[*f.sum_of].name + " finds, added up";
+  o.description =
+      "An array: the numbers of what " + (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
   o.description += ". An `id` is the place in this answer.";
   return o;
@@ -219,11 +245,12 @@ void add_collection(json& document, const resource_declaration& r, const char* d
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";
-  paths[all]["get"] = conditional(page_operation(r, "A page of " + all, "size"));
+  paths[all]["get"] = with_filters(conditional(page_operation(r, "A page of " + all, "size")), r);
   paths[item]["parameters"] = json::array({parameter_ref("id")});
   paths[item]["get"] = conditional({r.collection, "One of " + all, ok("The resource.", as_hal(r.singular)), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
+  paths[all]["get"]["x-crema-indexed"] = indexed_fields(r);
   for (const auto& [on, method] : verb_methods)
     if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
   for (const auto& v : r.verbs)
@@ -232,7 +259,8 @@ void add_collection(json& document, const resource_declaration& r, const char* d
   if (offers(r, verb::create)) add_links(document, paths[all]["post"]["responses"]["201"], item);
   paths[all + "/search"]["get"] =
       conditional({r.collection, "The finders of " + all, ok("A link for each, as a URI template.", as_hal("linksOnly"))});
-  for (const auto& f : r.finders) paths[all + "/search/" + f.name]["get"] = conditional(finder_operation(r, f));
+  for (const auto& f : r.finders)
+    if (!f.is_index) paths[all + "/search/" + f.name]["get"] = with_filters(conditional(finder_operation(r, f)), r, &f);
 }
 
 // To each operation that changes the collection.
@@ -251,7 +279,8 @@ void add_pending_shards(json& paths, const resource_declaration& r) {
 // To each operation that reads rows of the collection.
 void add_stale_shards(json& paths, const resource_declaration& r) {
   std::vector<std::string> below{"", "/{id}"};
-  for (const auto& f : r.finders) below.push_back("/search/" + f.name);
+  for (const auto& f : r.finders)
+    if (!f.is_index) below.push_back("/search/" + f.name);
   for (const auto& path : below) {
     auto& headers = paths["/" + r.collection + path]["get"]["responses"]["200"]["headers"];
     headers["Crema-Stale-Shards"] = header_ref("Crema-Stale-Shards");
@@ -289,7 +318,8 @@ void add_guests(json& document, const resource_declaration& r) {
       for (const auto& path : {item, item + "/events"}) add(path, "get");
     if (may("read") && !g.own) {
       add(all, "get");
-      for (const auto& f : r.finders) add(all + "/search/" + f.name, "get");
+      for (const auto& f : r.finders)
+        if (!f.is_index) add(all + "/search/" + f.name, "get");
     }
     for (const auto& v : r.verbs) {
       if (!may(name_of(v))) continue;

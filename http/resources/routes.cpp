@@ -94,7 +94,7 @@ void route_table::add(collection_ref ref, const resource_declaration& declared, 
   for (const auto& v : declared.verbs)
     if (v.on == verb::action) e.actions.push_back({&v, add_template(base + "/{id}/" + v.action)});
   e.search_route = add_template(base + "/search");
-  for (const auto& f : declared.finders) e.finder_routes.push_back(add_template(base + "/search/" + f.name));
+  for (const auto& f : declared.finders) e.finder_routes.push_back(f.is_index ? unmatched : add_template(base + "/search/" + f.name));
   e.collection_allow = e.item_allow = read_only;
   if (e.takes(verb::create)) e.collection_allow += ", POST";
   if (e.takes(verb::patch)) e.item_allow += ", PATCH";

@@ -1,4 +1,4 @@
-// Rows as clients get them: HAL and plain arrays, page by page (?page=&size=&sort=). Text is written straight into a string. Pure.
+// Rows as clients get them: HAL and plain arrays, page by page. Text is written straight into a string. Pure.
 //
 // `base` is what base_url() gives: everything in it is safe inside a JSON text, and so are the declaration's names.
 #pragma once
@@ -13,23 +13,10 @@
 #include "core/json.hpp"
 #include "core/ports/query_port.hpp"
 #include "core/stored.hpp"
-#include "http/message/message.hpp"
+#include "http/resources/paging.hpp"
 #include "http/resources/routes.hpp"
 
 namespace crema::http {
-
-struct paging {
-  std::uint64_t number = 0;
-  std::uint32_t size = 20;
-  std::vector<sort_key> sort;
-
-  std::uint64_t offset() const noexcept { return number * size; }
-  page_request to_request() const { return {offset(), size, sort}; }
-};
-
-/// From the query. Sizes above `size_max` are cut to it; "id" sorts by id; several `sort` count in order, in each "a,b,desc" all fields
-/// have the direction. Malformed: the parameter's name is in the rejection.
-result<paging> parse_paging(const uri& target, const record_type& row, std::uint32_t size_default, std::uint32_t size_max);
 
 struct page_link {
   std::string_view name;  ///< first, prev, next, last
@@ -37,15 +24,15 @@ struct page_link {
 };
 /// Those that exist; none where there is one page. `url` has no query; `other_query` are the parameters, encoded, that each link has to
 /// carry ("phoneNumber=010", may be empty).
-std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, std::uint64_t total);
+std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found);
 /// The value of a Link header (RFC 8288).
 std::string link_header(const std::vector<page_link>& links);
 /// The URI template of a collection as it was asked for: what the query does not say of page, size and sort can be filled in.
 std::string collection_template(std::string_view url, std::string_view query);
 /// Appends `"page":{…}`.
-void append_page_member(std::string& out, const paging& p, std::uint64_t total);
+void append_page_member(std::string& out, const paging& p, const page& found);
 
-/// The query without page and size, as sent.
+/// The query without page, size and cursor, as sent.
 std::string query_without_page(std::string_view query);
 /// Appends `"name":{"href":"url"}`, with `"templated":true` where it ends with an expression in braces. The url needs no JSON escape:
 /// see safe_in_json.

@@ -68,14 +68,15 @@ struct finder_declaration {
   /// Positions of the literals of the one field that can be looked for; empty: any. Rows with others are not in the index: what is open is
   /// found at the price of what is open, however much has ended.
   std::vector<std::int64_t> among{};
-  /// Set: it has no index, and answers sums of what the finder at this position finds (sums_of in stored.hpp) …
+  /// Set: it has no index, and answers sums (stored.hpp) of what the finder at this position finds; without `fields`, of all rows …
   std::optional<std::size_t> sum_of{};
   std::vector<std::size_t> group_by{};  ///< … one for each combination of these fields
 
   /// Empty, or one for each of `fields`: the way on through records, as positions among their fields. It passes through lists.
   std::vector<std::vector<std::size_t>> inner{};
 
-  stored_id id{};  ///< of its index entries; set by system_declaration::identify()
+  stored_id id{};         ///< of its index entries; set by system_declaration::identify()
+  bool is_index = false;  ///< declared by index(): it serves filters and sorting, and has no path of its own
 
   bool finds(const scalar& first) const noexcept;
   /// What argument `i` is compared with; its name is that of the query parameter. Of a list, it is the item.

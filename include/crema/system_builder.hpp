@@ -29,6 +29,7 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
   return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
 }
 finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
+finder_declaration index_on(const resource_declaration& r, std::vector<std::size_t> fields);
 
 /// The record that a member is, or has as its items.
 template <class T>
@@ -126,11 +127,21 @@ class resource_builder {
     for (const auto literal : literals) f.among.push_back(std::ranges::find(all, literal) - all.begin());  // check() reports an unknown one
     return add(std::move(f));
   }
+  /// Lists of any length can be sorted by the last member, and filtered by a range of it, where the members before it are given.
+  template <class... Member>
+  requires(sizeof...(Member) > 0) Self& index(Member... members) {
+    return add(detail::index_on(builder().resource(), {detail::position_of<Row>(members)...}));
+  }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
   /// Money is added up too, with one sum for each currency. Optional fields are left out.
   template <class... Member>
   Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
     return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}));
+  }
+  /// As `sum`, of all rows that the request's filters select.
+  template <class... Member>
+  Self& sum_all(std::string sum_name, Member... group_by) {
+    return sum(std::move(sum_name), {}, group_by...);
   }
   /// A person with this role may do this to every row.
   Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }

@@ -35,7 +35,8 @@ derived_catalog::derived_catalog(const system_declaration& system) {
     for (std::size_t i = 0; i < r.finders.size(); ++i) {
       e.finder = &r.finders[i];
       if (e.finder->sum_of) continue;
-      add({r.id, e.finder->id}, r.collection + "/search/" + e.finder->name, of_view + definition_of(*r.row, *e.finder), e);
+      add({r.id, e.finder->id}, r.collection + (e.finder->is_index ? "/" : "/search/") + e.finder->name,
+          of_view + definition_of(*r.row, *e.finder), e);
     }
   };
   for (const auto& c : system.contexts)

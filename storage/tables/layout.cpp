@@ -21,9 +21,6 @@ constexpr char index_null = 0;
 constexpr char index_present = 1;
 constexpr char index_decimal = 2;
 
-// Texts from this length on are cut and told apart by a hash, so that a key stays below max_key_bytes.
-constexpr std::size_t index_text_max = 96;
-
 template <class Int>
 void write_big_endian(char* to, Int v) {
 #pragma GCC unroll 8
@@ -93,6 +90,8 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
       if (const auto& f = finder.parameter(*resource.row, i); f.kind == field_kind::literal)
         s = std::int64_t{to_number(stored_id_of(f, *position))};
     if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
+    // Without a mark, null would have the bytes of the empty text.
+    if (finder.is_index && i + 1 == finder.fields.size() && std::holds_alternative<std::string_view>(s)) out.byte(index_present);
     put_index_value(out, s);
     if (i == 0 && !range) put_owner(out, owner);
   }

@@ -50,6 +50,9 @@ row_header decode_row_header(std::string_view bytes);
 stored_row decode_row(const record_type& type, std::uint64_t id, std::string_view bytes);
 std::optional<stored_row> read_row(const snapshot& s, const record_type& type, collection_id from, std::uint64_t id);
 
+/// Texts from this length on are cut and told apart by a hash, so that a key stays below max_key_bytes.
+inline constexpr std::size_t index_text_max = 96;
+
 /// The part of an index key before the row's number. `arguments` in the order of the finder's fields, possibly fewer.
 std::string index_prefix(const resource_declaration& resource, std::size_t finder, const std::vector<scalar>& arguments);
 /// Whose entry a key is.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,13 +18,19 @@
 
 namespace crema::storage {
 
-/// Sorting looks at every row: more than `sort_rows_max` are refused (invalid, naming the limit).
-result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max);
+struct query_context {
+  const text_formats* formats = nullptr;                                            ///< with them, a phone number is found in any spelling
+  std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};  ///< why this index cannot be used yet
+};
 
-/// Rows that match, the oldest first; those of a finder with an upper bound, in the order of what it bounds. The total is
-/// counted, which takes a step of a cursor a match. Sorting as above.
+/// Refused (invalid, naming the limit) where more than `sort_rows_max` rows would have to be sorted or passed over.
+result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context = {});
+
+/// The same among the rows that the finder finds. Without sort keys, one with an upper bound answers in the order of what it bounds.
 result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
-                       const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max);
+                       const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context = {});
 
 // Phone numbers that were stored before they had one spelling. They are noted once, so that a finder finds a customer's rows however
 // either was spelled. `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
@@ -35,10 +42,8 @@ std::optional<std::string> country_of(const snapshot& s);
 /// how many there are. Throws storage_error.
 std::size_t note_spellings(store& s, const system_declaration& system);
 
-/// As find_rows, for all spellings of the arguments together.
-result<page> find_in_any_spelling(const snapshot& s, const text_formats& formats, const resource_declaration& resource,
-                                  const finder_declaration& finder, std::vector<scalar> arguments, const page_request& request,
-                                  std::uint64_t sort_rows_max);
+/// The spellings in which rows may have this phone number.
+std::set<std::string> spellings_of(const snapshot& s, const text_formats& formats, const field_spec& f, std::string_view sent);
 
 /// Visits one aggregate's own records, from its newest back, until `visit` returns false: the state row names the last, and each record the
 /// one before it. However old the aggregate is, nothing else is read. False: the aggregate never recorded anything.

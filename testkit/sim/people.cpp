@@ -248,7 +248,7 @@ wish people::search_for(person& p, const asked& made) {
   for (const auto& c : system_.contexts) {
     if (!c.resource || c.resource->collection != collection || c.resource->finders.empty()) continue;
     const auto& finder = c.resource->finders[random_.below(c.resource->finders.size())];
-    if (finder.sum_of || finder.plain_array) return {};  // their answers have no links
+    if (finder.is_index || finder.sum_of || finder.plain_array) return {};  // no path, or answers without links
     auto path = "/" + collection + "/search/" + finder.name + "?size=1000";
     for (const auto at : finder.fields) {
       const auto& field = c.resource->row->fields[at];

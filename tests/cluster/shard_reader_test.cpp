@@ -231,7 +231,11 @@ TEST_CASE("shard reader: a page is sorted over there, and so is its refusal made
   CHECK(found->total == 10);
   std::vector<std::uint64_t> ids;
   for (const auto& row : found->rows) ids.push_back(row.id);
-  CHECK(ids == std::vector<std::uint64_t>{7, 2, 6});
+  CHECK(ids == std::vector<std::uint64_t>{3, 10, 6});
+  CHECK(found->has_more);
+  const row_filter few{1, comparison::less, owned_scalar(std::int64_t{2})};
+  CHECK(t.asker().ask_for({{}, {.sort = {{1, true}}, .after = found->end}})->rows.at(0).id == 2);
+  CHECK(t.asker().ask_for({{}, {.sort = {}, .filters = {few}}})->total == 5);
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(11));
   CHECK(t.asker().ask_for(largest_first).why().detail.find("sortRowsMax") != std::string::npos);
 }
@@ -275,11 +279,11 @@ TEST_CASE("shard reader: a query is read as it was written, and one that names w
   const auto& finder = system.contexts[0].resource->finders[0];
   for (const auto& argument : {scalar(), scalar(std::int64_t{-3}), scalar(decimal(-1, 5)), scalar(true), scalar(std::string_view("ann"))}) {
     std::string bytes;
-    put_page_query(bytes, {{}, {1, 2, {{0, true}, {{}, false}, {{}, true, true}}, 3, 4}, &finder, {argument}}, system);
+    put_page_query(bytes, {{}, {1, 2, {{0, true}, {{}, false}, {{}, true, true}}, {{3}}, 4}, &finder, {argument}}, system);
     wire::reader in(bytes);
     const auto read = read_page_query(in, system);
     CHECK((read.finder == &finder && read.arguments == std::vector{argument}));
-    CHECK((read.request.offset == 1 && read.request.limit == 2 && read.request.after == 3 && read.request.scan_limit == 4));
+    CHECK((read.request.offset == 1 && read.request.limit == 2 && read.request.after.at(0).id == 3 && read.request.scan_limit == 4));
     CHECK(read.request.sort == std::vector<sort_key>{{0, true}, {{}, false}, {{}, true, true}});
   }
   auto newer = system;

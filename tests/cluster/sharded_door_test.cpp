@@ -74,12 +74,10 @@ TEST_CASE("sharded door: given a shard whose times are not in the order of its n
   CHECK(one_by_one == ids(*t.whole.list({}, {0, rows_max, {}})));
 }
 
-TEST_CASE("sharded door: how far one can page has a limit, beyond the last row there is an empty page") {
+TEST_CASE("sharded door: a page may lie beyond what is read at a time, and beyond the last row there is an empty page") {
   const three t;
   CHECK(ids(*t.whole.list({}, {4, 4, {}})) == numbers{5, 6, 7, 8});
-  const auto too_far = t.whole.list({}, {5, 4, {}});
-  REQUIRE_FALSE(too_far);
-  CHECK(too_far.why().detail.find("runtime.sortRowsMax") != std::string::npos);
+  CHECK(ids(*t.whole.list({}, {5, 4, {}})) == numbers{6, 7, 8, 9});
   const auto beyond = t.whole.list({}, {9, 4, {}});
   REQUIRE(beyond);
   CHECK(beyond->rows.empty());
@@ -147,6 +145,8 @@ TEST_CASE("sharded door: the reference data of a missing shard are read from the
   CHECK(ids(*whole.list({}, wanted)) == numbers{3, 4, 5, 6, 7, 8});
   CHECK(whole.list({}, wanted)->total == 8);
   CHECK(ids(*whole.find({}, cups.finders[0], {scalar(std::string_view("ann"))}, wanted)) == numbers{3, 4});
+  wanted.filters = {{1, comparison::less, owned_scalar(std::int64_t{7})}};
+  CHECK(ids(*whole.list({}, wanted)) == numbers{6, 7, 8});
   wanted.without_shards = 7;
   CHECK_THROWS_AS(whole.list({}, wanted), query_refused);
 }

@@ -91,14 +91,17 @@ def test_a_shop_that_has_sold_keeps_the_currency_of_its_setting(make_node):
     assert [node.post("/shops", json=body).status_code for body in ({"currency": "EUR"}, {"currency": "KRW"}, {"timeZone": "UTC"})] == [409, 201, 422]
 
 
-def test_a_sum_of_more_rows_than_the_limit_is_refused_and_never_too_small(make_node):
+def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
     node = make_node({"runtime.sortRowsMax": 100})
     for n in range(100):
         place(node, product=f"tea {n}")
     month = f"{SUMS}/sumOfMonth?yyyymm=" + node.get("/orders/1").json()["createTime"][:7].replace("-", "")
     wait_until(lambda: [row["orders"] for row in node.get(month).json()] == [100], what="a sum of 100 rows")
     place(node, product="one more")
-    wait_until(lambda: "runtime.sortRowsMax" in node.get(month).text, what="the refusal")
+    wait_until(lambda: [row["orders"] for row in node.get(month).json()] == [101], what="a sum of 101 rows")
+    assert [row["orders"] for row in node.get(f"{SUMS}/sum?day[gte]=2021-01-01").json()] == [101]
+    assert node.get(f"{SUMS}/sumByDay?day[lt]=2021-01-01").json() == []
+    assert "runtime.sortRowsMax" in node.get(f"{SUMS}/sumByProduct").text
 
 
 def test_a_customer_reads_the_menu_and_only_a_manager_keeps_it(make_node, tmp_path, phone):

@@ -14,6 +14,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/ports/front_door.hpp"
+#include "core/row_order.hpp"
 
 namespace fake {
 
@@ -138,7 +139,7 @@ class door : public shard_door {
                     const page_request& p) const override {
     const auto phone = std::string(std::get<std::string_view>(arguments.at(0)));
     auto found = cut([&](const cup& c) { return c.phone_number == phone; }, p);
-    found.complete = found.total <= p.scan_limit;
+    found.complete = found.complete && found.total <= p.scan_limit;
     if (from.view)
       for (auto& r : found.rows) r.row = value::of(my_cup{phone, r.row.as<cup>()->qty});
     return found;
@@ -280,13 +281,18 @@ class door : public shard_door {
   page cut(Matches matches, const page_request& p) const {
     const std::lock_guard lock(mutex_);
     last_page = p;
-    page found;
     std::vector<stored_row> all;
     for (const std::pair<const std::uint64_t, stored_row>& entry : rows)
       if (matches(*entry.second.row.as<cup>())) all.push_back(entry.second);
-    if (!p.sort.empty() && p.sort.front().descending) std::reverse(all.begin(), all.end());
-    found.total = all.size();
-    for (auto i = p.offset; i < all.size() && i < p.offset + p.limit; ++i) found.rows.push_back(all[i]);
+    for (const auto& f : p.filters)
+      std::erase_if(all, [&](const auto& r) { return !f.accepts(r.row.type().fields[f.field].get(r.row.data())); });
+    // As a large shard without indexes.
+    const row_order order(p.sort);
+    auto wanted = p;
+    if (order.is_by_creation()) wanted.sort = order.by_number().keys();
+    auto found = cut_page(std::move(all), wanted);
+    found.complete = p.scan_limit == page_request().scan_limit || (p.filters.empty() && !order.keys().front().field);
+    found.is_counted = found.total <= p.count_limit;
     return found;
   }
   std::uint64_t add(cup c) {

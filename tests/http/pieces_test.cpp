@@ -199,12 +199,12 @@ TEST_CASE("paging: links exist where their pages do") {
   paging p;
   p.size = 20;
   p.number = 1;
-  CHECK(link_header(page_links("http://h/c", "sort=id,desc", p, 50)) ==
+  CHECK(link_header(page_links("http://h/c", "sort=id,desc", p, {.total = 50, .has_more = true})) ==
         R"(<http://h/c?page=0&size=20&sort=id,desc>; rel="first", <http://h/c?page=0&size=20&sort=id,desc>; rel="prev", )"
         R"(<http://h/c?page=2&size=20&sort=id,desc>; rel="next", <http://h/c?page=2&size=20&sort=id,desc>; rel="last")");
-  CHECK(page_links("http://h/c", "", {}, 20).empty());
+  CHECK(page_links("http://h/c", "", {}, {.total = 20}).empty());
   std::string out;
-  append_page_member(out, p, 50);
+  append_page_member(out, p, {.total = 50});
   CHECK(out == R"("page":{"size":20,"totalElements":50,"totalPages":3,"number":1})");
   CHECK(query_without_page("page=2&phoneNumber=010&size=5") == "phoneNumber=010");
   CHECK(safe_in_json("a=\"<\\{}") == "a=%22%3C%5C%7B%7D");
@@ -299,6 +299,8 @@ TEST_CASE("targets: logs are not told what is searched for, or signed in with") 
       {"/orders/search/findByPhoneNumber?phoneNumber=010&page=2", "/orders/search/findByPhoneNumber?phoneNumber=***&page=2"},
       {"/cafe/orders/search/findByPhoneNumber?010", "/cafe/orders/search/findByPhoneNumber?***"},
       {"/orders/search/a?size=5&x=&y=1=2", "/orders/search/a?size=5&x=***&y=***"},
+      {"/orders?phoneNumber=010&cursor=0a&size=2", "/orders?phoneNumber=***&cursor=***&size=2"},
+      {"/events?from=7", "/events?from=7"},
       {"/orders/search", "/orders/search"},
       {"/cafe/session/callback?code=a&state=b", "/cafe/session/callback?code=***&state=***"},
   };

@@ -422,6 +422,48 @@ TEST_CASE("router: a collection in pages") {
     CHECK(s.run(method::get, std::string("/cups?") + bad).status == 400);
 }
 
+TEST_CASE("router: a list is filtered by its fields, and refuses any other parameter") {
+  setup s;
+  s.door.declared.contexts[0].resource->finders.push_back(crema::detail::index_on(*s.door.declared.contexts[0].resource, {1}));
+  for (int i = 0; i < 1010; ++i) s.door.put(i % 2 == 0 ? "010" : "020", i);
+  const auto get = [&](const std::string& rest) { return json::parse(s.run(method::get, "/cups" + rest).body); };
+  CHECK(get("?qty[gt]=2&qty%5Blte%5D=8&&phoneNumber=010")["page"]["totalElements"] == 3);
+  CHECK(s.door.last_page.sort == std::vector<sort_key>{{1, false}});
+  CHECK(get("/search/findByPhoneNumber?phoneNumber=020&qty[gte]=1&qty[lt]=5")["page"]["totalElements"] == 2);
+  CHECK(get("?status=Ordered")["page"] == json{{"size", 20}, {"number", 0}});
+  CHECK_FALSE(get("?status=Ordered")["_links"].contains("last"));
+  for (const auto* bad : {"?qyt=1", "?qty=x", "?qty[ne]=1", "?status[gt]=Ordered", "?qty=1&qty=2", "?cursor=", "?cursor=zz",
+                          "/search/findByPhoneNumber?phoneNumber=010&phoneNumber=020", "/search/findByPhoneNumber?phoneNumber=010&x"})
+    CHECK(get(bad)["type"] == "/problems/bad-parameter");
+  CHECK_THAT(get("?x=1").dump(), Catch::Contains("page, size, sort, cursor, phoneNumber, qty, status."));
+  CHECK(get("/search/index(qty)?qty=1")["status"] == 404);
+  CHECK_THAT(get("/search").dump() + s.run(method::get, "/openapi.json").body, !Catch::Contains("index("));
+}
+
+TEST_CASE("router: cursors lead both ways, and only in their own list") {
+  setup s;
+  for (int i = 0; i < 1005; ++i) s.door.put(std::string(1000, 'x'), i / 3);
+  const auto get = [&](const std::string& target) { return json::parse(s.run(method::get, target).body); };
+  const auto link = [](const json& from, const char* name) {
+    return from.at("_links").at(name).at("href").get<std::string>().substr(std::string_view("http://h:1").size());
+  };
+  const auto go = [&](const json& from, const char* name, int number) {
+    CHECK(link(from, name).starts_with("/cups?cursor="));
+    auto reached = get(link(from, name)), numbered = get("/cups?sort=qty,desc&page=" + std::to_string(number));
+    CHECK((reached["_embedded"] == numbered["_embedded"] && reached["page"] == numbered["page"]));
+    for (const auto* way : {"prev", "next"}) CHECK(reached["_links"].contains(way) == numbered["_links"].contains(way));
+    return reached;
+  };
+  const auto first = get("/cups?sort=qty,desc");
+  go(go(go(go(go(first, "next", 1), "next", 2), "prev", 1), "prev", 0), "next", 1);
+  go(go(go(first, "last", 50), "prev", 49), "next", 50);
+  const auto next = link(first, "next");
+  for (const auto& other : {next + "&qty=1", next + "&sort=id", "/my" + next.substr(1), std::string(next).replace(14, 1, "2")})
+    CHECK(get(other)["field"] == "cursor");
+  CHECK(get(next + "&page=1")["field"] == "page");
+  CHECK(link(get("/cups?sort=phoneNumber"), "next").starts_with("/cups?page=1&"));  // too long for a cursor
+}
+
 TEST_CASE("router: several sort parameters count in order, in any case, and an empty one is none") {
   setup s;
   const auto keys = [&](const std::string& query) {
@@ -470,7 +512,8 @@ TEST_CASE("router: finders") {
   body = json::parse(s.run(method::get, "/cups/search/findByPhoneNumber?phoneNumber=010&size=2&sort=id,desc").body);
   CHECK(body["_embedded"]["cups"][0]["qty"] == 5);
   CHECK(body["page"]["totalPages"] == 3);
-  CHECK(body["_links"]["next"]["href"] == "http://h:1/cups/search/findByPhoneNumber?page=1&size=2&phoneNumber=010&sort=id,desc");
+  CHECK_THAT(body["_links"]["next"]["href"].get<std::string>(),
+             Catch::Matches(R"(http://h:1/cups/search/findByPhoneNumber\?cursor=\w+&size=2&phoneNumber=010&sort=id,desc)"));
   CHECK_FALSE(body["_links"].contains("prev"));
   body = json::parse(s.run(method::get, "/cups/search/findByPhoneNumber?phoneNumber=011").body);
   CHECK(body["_embedded"]["cups"] == json::array());
@@ -485,9 +528,11 @@ TEST_CASE("router: finders") {
   CHECK(body[0]["id"] == 4);  // the newest two, oldest first
   CHECK(body[1]["id"] == 5);
   CHECK_FALSE(body[0].contains("_links"));
-  const auto url = "<http://h:1/mycups/search/findByPhoneNumber?page=";
-  CHECK(plain.headers == std::string("Link: ") + url + "0&size=2&phoneNumber=010>; rel=\"first\", " + url +
-                             "1&size=2&phoneNumber=010>; rel=\"next\", " + url + "2&size=2&phoneNumber=010>; rel=\"last\"\r\n");
+  const auto link = [](const std::string& place, const char* name) {
+    return R"(<http://h:1/mycups/search/findByPhoneNumber\?)" + place + "&size=2&phoneNumber=010>; rel=\"" + name + "\"";
+  };
+  CHECK_THAT(plain.headers, Catch::Matches("Link: " + link("page=0", "first") + ", " + link("cursor=\\w+", "next") + ", " +
+                                           link("page=2", "last") + "\r\n"));
   body = json::parse(s.run(method::get, "/mycups/search/findByPhoneNumber?phoneNumber=010&size=2&sort=id,desc&page=2").body);
   REQUIRE(body.size() == 1);
   CHECK(body[0]["id"] == 1);

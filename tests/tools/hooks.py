@@ -12,6 +12,9 @@ def before_call(context, case, kwargs):
     # A key is for one request: schemathesis would use the same for different ones.
     if case.headers and case.headers.get("Idempotency-Key") and not _is_negative(case):
         case.headers["Idempotency-Key"] = f"key-{next(numbers)}"
+    # Only the node makes cursors.
+    if case.query and not _is_negative(case):
+        case.query.pop("cursor", None)
     # A stream that goes on has no end to wait for.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"

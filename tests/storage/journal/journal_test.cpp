@@ -301,7 +301,7 @@ TEST_CASE("queries: all rows are read page after page, from a number on") {
   auto q = page_of(0, 2);
   q.sort = {{{}, false}};
   const auto read = [&](std::uint64_t after) {
-    q.after = after;
+    q.after = {{after}};
     return std::pair(ids(*list_rows(*now, r, q, 5)), ids(*find_rows(*now, r, r.finders[0], {std::string_view("020")}, q, 5)));
   };
   CHECK(read(0) == std::pair(id_list{1, 2}, id_list{3, 4}));
@@ -310,7 +310,7 @@ TEST_CASE("queries: all rows are read page after page, from a number on") {
   CHECK(read(5) == std::pair(id_list{}, id_list{}));
   const auto up_to = std::find_if(r.finders.begin(), r.finders.end(), [](const auto& f) { return f.up_to; });
   REQUIRE(up_to != r.finders.end());
-  q.after = 3;
+  q.after = {{3}};
   const auto most = ids(*find_rows(*now, r, *up_to, {std::int64_t{1000}}, q, 5));
   CHECK(most == id_list{4, 5});
 }
@@ -326,6 +326,7 @@ TEST_CASE("queries: a page sorted by a field, and the limit of rows that are sor
   CHECK(ids(*list_rows(*now, r, q, 5)) == id_list{2, 3, 4});
   q.offset = 9;
   CHECK(list_rows(*now, r, q, 5)->rows.empty());
+  q.sort = {{0, true}};  // no index has this order
   const auto refused = list_rows(*now, r, q, 4);
   REQUIRE_FALSE(refused);
   CHECK(refused.why().detail.find("runtime.sortRowsMax 4") != std::string::npos);
@@ -366,8 +367,8 @@ TEST_CASE("queries: several sort keys count in order, each in its direction, nul
   CHECK(sorted({{0, false}, {1, false}}) == id_list{2, 4, 3, 5, 1});
   CHECK(sorted({{0, true}, {1, false}}) == id_list{5, 1, 3, 2, 4});
   CHECK(sorted({{0, false}, {{}, true}}) == id_list{4, 2, 3, 5, 1});
-  CHECK(sorted({{1, true}}) == id_list{1, 4, 2, 3, 5});
-  CHECK(sorted({{2, false}, {0, true}}) == id_list{1, 5, 3, 2, 4});
+  CHECK(sorted({{1, true}}) == id_list{4, 1, 5, 3, 2});
+  CHECK(sorted({{2, false}, {0, true}}) == id_list{5, 1, 3, 4, 2});
   CHECK(sorted({{2, true}, {{}, false}}) == id_list{2, 4, 1, 3, 5});
 }
 
@@ -383,6 +384,7 @@ TEST_CASE("queries: a finder sorts, counts all matches, and gives up where there
   const auto page = find(q, 3);
   CHECK(ids(*page) == id_list{4});
   CHECK(page->total == 3);
+  q.sort = {{3, false}};  // no index has this order
   const auto refused = find(q, 2);
   REQUIRE_FALSE(refused);
   CHECK(refused.why().detail.find("runtime.sortRowsMax 2") != std::string::npos);

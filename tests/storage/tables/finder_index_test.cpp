@@ -29,4 +29,9 @@ TEST_CASE("finder index: a finder among some statuses has entries of these only"
   CHECK(entries(lamp_status::broken) == 0);
 }
 
+TEST_CASE("finder index: an index names each field once") {
+  system_builder b("lamps");
+  CHECK_THROWS_WITH(b.context<lamp>("lamp", "lamp", "lamps").index(&lamp::status, &lamp::status), Catch::Contains("'status' twice"));
+}
+
 }  // namespace crema::finder_index_test

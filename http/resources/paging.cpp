@@ -1,0 +1,231 @@
+#include "http/resources/paging.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "base/text/text.hpp"
+#include "core/json.hpp"
+#include "core/row_order.hpp"
+#include "http/message/problem.hpp"
+
+namespace crema::http {
+
+namespace {
+
+constexpr std::uint64_t page_number_max = std::uint64_t{1} << 40;  // page × size stays far from an overflow
+constexpr std::size_t cursor_bytes_max = 1000;                     // a position for each of 64 shards fits
+constexpr std::array<std::string_view, 4> paging_names{"page", "size", "sort", "cursor"};
+constexpr std::array<std::string_view, 5> comparison_suffixes{"[eq]", "[gt]", "[gte]", "[lt]", "[lte]"};  // as `comparison`
+
+rejection malformed(std::string name, std::string detail) { return {rejection_kind::malformed, std::move(detail), std::move(name), 0}; }
+
+// The direction that the text ends with, which is taken off. Nothing: it names none.
+std::optional<bool> take_direction(std::string_view& text) {
+  const auto comma = text.rfind(',');
+  if (comma == std::string_view::npos) return std::nullopt;
+  const auto last = trimmed(text.substr(comma + 1));
+  const bool descending = equal_ignoring_case(last, "desc");
+  if (!descending && !equal_ignoring_case(last, "asc")) return std::nullopt;
+  text = text.substr(0, comma);
+  return descending;
+}
+
+rejection unknown_sort_field(std::string_view name, const record_type& row) {
+  std::vector<std::string_view> known{"id", "created"};
+  for (const auto& f : row.fields)
+    if (!f.hidden && !f.has_parts()) known.push_back(f.name);
+  return malformed("sort", "sort: there is no field '" + std::string(name) + "', and a direction is 'asc' or 'desc', as in sort=id,desc." +
+                               did_you_mean(name, known));
+}
+
+// "phoneNumber,qty,desc" to the keys. A field that is sorted by already adds nothing, and so does nothing.
+std::optional<rejection> add_sort_keys(std::string_view text, const record_type& row, std::vector<sort_key>& keys) {
+  const bool descending = take_direction(text).value_or(false);
+  while (!text.empty()) {
+    const auto name = trimmed(take_part(text, ','));
+    if (name.empty()) continue;
+    sort_key key{{}, descending};
+    if (name != "id") {
+      const auto f = std::ranges::find_if(row.fields, [&](const auto& spec) { return !spec.hidden && spec.name == name; });
+      if (f != row.fields.end() && f->has_parts())
+        return malformed("sort", "sort: '" + std::string(name) + "' is " + (f->kind == field_kind::list ? "an array" : "an object") +
+                                     ", which has no order; sort by a field that is a number, a text or a time.");
+      if (f != row.fields.end())
+        key.field = static_cast<std::size_t>(f - row.fields.begin());
+      else if (name == "created")
+        key.by_creation = true;
+      else
+        return unknown_sort_field(name, row);
+    }
+    if (std::none_of(keys.begin(), keys.end(), [&](const auto& k) { return k.field == key.field; })) keys.push_back(key);
+  }
+  return std::nullopt;
+}
+
+bool ends_an_index(const resource_declaration& resource, std::size_t field) {
+  return std::ranges::any_of(resource.finders, [&](const auto& f) { return (f.is_index || f.up_to) && f.fields.back() == field; });
+}
+
+bool has_ranges(const resource_declaration& resource, std::size_t field) {
+  const auto kind = resource.row->fields[field].kind;
+  return kind == field_kind::text ? ends_an_index(resource, field) : kind != field_kind::boolean && kind != field_kind::literal;
+}
+
+void add_parameters_of(const resource_declaration& resource, std::size_t field, std::vector<filter_parameter>& all) {
+  const auto& f = resource.row->fields[field];
+  if (f.hidden || f.has_parts()) return;
+  const bool is_taken = std::ranges::count(paging_names, f.name) > 0;
+  for (std::size_t i = 0; i < (has_ranges(resource, field) ? comparison_suffixes.size() : 1); ++i)
+    all.push_back({std::string(f.name).append(i > 0 || is_taken ? comparison_suffixes[i] : ""), field, static_cast<comparison>(i)});
+}
+
+// `known`: the parameters that are no filters.
+rejection unknown_parameter(const std::string& name, const resource_declaration& resource, std::vector<std::string_view> known) {
+  std::string plain, ranged;
+  const auto add = [](std::string& list, std::string_view one) { list.append(list.empty() ? "" : ", ").append(one); };
+  for (const auto one : known) add(plain, one);
+  const auto filters = filter_parameters(resource);
+  for (const auto& f : filters) {
+    if (f.is == comparison::equal && std::ranges::count(known, f.name) == 0) add(plain, f.name);
+    if (f.is == comparison::less) add(ranged, resource.row->fields[f.field].name);
+    known.emplace_back(f.name);
+  }
+  return malformed(visible(name), "There is no parameter '" + visible(name) + "'." + did_you_mean(name, known) + " This list takes " +
+                                      plain + "." +
+                                      (ranged.empty() ? "" : " For a range, add [gt], [gte], [lt] or [lte] to " + ranged + "."));
+}
+
+std::optional<rejection> add_filter(const std::string& name, std::string_view text, const resource_declaration& resource,
+                                    const std::vector<std::string_view>& others, std::vector<row_filter>& filters) {
+  const auto& fields = resource.row->fields;
+  std::vector<filter_parameter> candidates;
+  for (std::size_t at = 0; at < fields.size(); ++at)
+    if (name.starts_with(fields[at].name)) add_parameters_of(resource, at, candidates);
+  const auto meant = std::ranges::find(candidates, name, &filter_parameter::name);
+  if (meant == candidates.end()) return unknown_parameter(name, resource, others);
+  const auto operand = from_text(fields[meant->field], text);
+  if (!operand) return malformed(name, operand.why().detail);
+  filters.push_back({meant->field, meant->is, owned_scalar(*operand)});
+  return std::nullopt;
+}
+
+// FNV-1a. It tells a mistake, and need not stand an attack.
+std::uint64_t cursor_hash(std::string_view bytes, std::uint64_t hash = 0xcbf29ce484222325) {
+  for (const char c : bytes) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001b3;
+  return hash;
+}
+
+// A position has a literal by its place among the others, so these are part of the order.
+std::uint64_t hash_of_order(const std::vector<sort_key>& sort, const resource_declaration& resource) {
+  auto hash = cursor_hash(resource.collection);
+  for (const auto& key : sort) {
+    hash = cursor_hash(key.field ? resource.row->fields[*key.field].name : key.by_creation ? "created" : "id", hash);
+    hash = cursor_hash(key.descending ? "-" : "+", hash);
+    if (key.field)
+      for (const auto literal : resource.row->fields[*key.field].literals) hash = cursor_hash(literal, hash);
+  }
+  return hash;
+}
+
+std::optional<page_cursor> decode_cursor(std::string_view text, const paging& p) try {
+  std::string bytes;
+  for (std::size_t at = 0; at + 1 < text.size(); at += 2) bytes += static_cast<char>(hex_digit(text[at]) * 16 + hex_digit(text[at + 1]));
+  wire::reader in(bytes);
+  page_cursor read{in.varint(), in.byte() != 0, read_positions(in), static_cast<std::uint32_t>(in.varint())};
+  if (read.number > page_number_max || p.encode(read) != text) return std::nullopt;
+  return read;
+} catch (const decode_error&) { return std::nullopt; }
+
+std::optional<rejection> choose_page(const uri& target, std::uint32_t size_max, paging& p) {
+  if (const auto* text = target.parameter("size")) {
+    const auto size = parse_number(*text);
+    if (!size || *size == 0) return malformed("size", "size: a number from 1 to " + std::to_string(size_max) + " is expected.");
+    p.size = static_cast<std::uint32_t>(std::min<std::uint64_t>(*size, size_max));
+  }
+  if (const auto* text = target.parameter("page")) {
+    const auto number = parse_number(*text);
+    if (!number || *number > page_number_max) return malformed("page", "page: a number from 0 is expected.");
+    p.number = *number;
+  }
+  if (const auto* text = target.parameter("cursor")) {
+    if (target.parameter("page") != nullptr) return malformed("page", "page: the cursor says which page is meant; leave one of them out.");
+    p.cursor = decode_cursor(*text, p);
+    if (!p.cursor) return foreign_cursor();
+    p.number = p.cursor->number;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::string_view take_part(std::string_view& rest, char separator) {
+  const auto part = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  return part;
+}
+
+page_request paging::to_request() const {
+  page_request wanted{.offset = cursor ? 0 : number * size, .limit = size, .sort = sort, .filters = filters};
+  if (!cursor) return wanted;
+  wanted.after = cursor->from;
+  if (cursor->backwards) wanted.sort = row_order(sort).reversed().keys();
+  if (cursor->rows_max > 0) wanted.limit = std::min(size, cursor->rows_max);
+  return wanted;
+}
+
+std::string paging::encode(const page_cursor& to) const {
+  std::string bytes;
+  wire::put_varint(bytes, to.number);
+  bytes += static_cast<char>(to.backwards);
+  put_positions(bytes, to.from);
+  wire::put_varint(bytes, to.rows_max);
+  wire::put_fixed64(bytes, cursor_hash(bytes, list_hash));
+  return bytes.size() > cursor_bytes_max ? std::string() : to_hex(bytes);
+}
+
+result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
+                            std::uint32_t size_default, std::uint32_t size_max) {
+  const bool is_sum = finder != nullptr && finder->sum_of;
+  paging p{.size = size_default, .has_cursors = !is_sum};
+  std::vector<std::string_view> others(paging_names.begin(), paging_names.end() - (is_sum ? 1 : 0));
+  for (std::size_t i = 0; finder != nullptr && i < finder->fields.size(); ++i) others.push_back(finder->parameter(*resource.row, i).name);
+  for (const auto& [name, text] : target.parameters) {
+    if (name.empty() && text.empty()) continue;  // "?" or "&&"
+    std::optional<rejection> why;
+    if (name == "sort")
+      why = add_sort_keys(text, *resource.row, p.sort);
+    else if (target.parameter(name) != &text)
+      why = malformed(name, name + ": it is there several times; give it once.");
+    else if (std::ranges::count(others, name) == 0)
+      why = add_filter(name, text, resource, others, p.filters);
+    if (why) return std::move(*why);
+    if (std::ranges::count(paging_names, name) == 0) p.list_hash += cursor_hash(text, cursor_hash(name));  // in any order
+  }
+  if (p.sort.empty() && !is_sum) {
+    p.newest_page_first = finder != nullptr && finder->plain_array;
+    if (p.newest_page_first)
+      p.sort = {{.field = {}, .descending = true, .by_creation = true}};
+    else if (finder != nullptr && finder->up_to)
+      p.sort = {{finder->fields.back(), false}};
+    else
+      p.sort = order_of_range(resource, p.filters);
+  }
+  p.list_hash += hash_of_order(p.sort, resource);
+  if (auto why = choose_page(target, size_max, p)) return std::move(*why);
+  return p;
+}
+
+std::vector<filter_parameter> filter_parameters(const resource_declaration& resource) {
+  std::vector<filter_parameter> all;
+  for (std::size_t at = 0; at < resource.row->fields.size(); ++at) add_parameters_of(resource, at, all);
+  return all;
+}
+
+std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters) {
+  for (const auto& index : resource.finders)
+    for (const auto& f : filters)
+      if ((index.is_index || index.up_to) && f.field == index.fields.back() && f.is != comparison::equal) return {{f.field, false}};
+  return {};
+}
+
+}  // namespace crema::http

@@ -1,0 +1,60 @@
+// What a query string asks of a list: filters, order, and a page by its number or by a cursor (docs/queries.md). Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/result.hpp>
+#include "core/stored.hpp"
+#include "http/message/message.hpp"
+
+namespace crema::http {
+
+/// A client can forge one. That gains nothing: it only says where to begin among the rows that the rest of the request selects.
+struct page_cursor {
+  std::uint64_t number = 0;  ///< of the page that it leads to
+  bool backwards = false;
+  std::vector<page_position> from{};  ///< empty: the end of the list
+  std::uint32_t rows_max = 0;         ///< of the last page, which may be short; else 0
+};
+
+struct paging {
+  std::uint64_t number = 0;
+  std::uint32_t size = 20;
+  std::vector<sort_key> sort{};  ///< as asked for, or as a range implies
+  std::vector<row_filter> filters{};
+  std::optional<page_cursor> cursor{};
+  bool has_cursors = false;        ///< not for sums, whose rows have no lasting numbers
+  bool newest_page_first = false;  ///< a plain array without `sort`; each page shows its oldest row first
+  std::uint64_t list_hash = 0;     ///< of what selects and orders the rows
+
+  bool is_backwards() const noexcept { return cursor && cursor->backwards; }
+  /// Backwards, it asks for the reversed order.
+  page_request to_request() const;
+  /// For a link. Empty: the values that are sorted by are too long for a URL.
+  std::string encode(const page_cursor& to) const;
+};
+
+/// Sizes above `size_max` are cut to it. `finder` may be null; its own parameters are left to the caller.
+/// Malformed, with the parameter's name: also one that means nothing, or is repeated.
+result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
+                            std::uint32_t size_default, std::uint32_t size_max);
+
+/// The part before the next separator, taken off `rest`. Unlike a header field, a query knows no quotes.
+std::string_view take_part(std::string_view& rest, char separator);
+
+struct filter_parameter {
+  std::string name;  ///< "amt", "amt[gte]"
+  std::size_t field = 0;
+  comparison is = comparison::equal;
+};
+std::vector<filter_parameter> filter_parameters(const resource_declaration& resource);
+
+/// By the first indexed field that has a range. Empty: there is none.
+std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);
+
+}  // namespace crema::http

@@ -1,0 +1,301 @@
+// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109.
+//
+// There are two plans: walk a path that is in the wanted order and pass over what does not match, or read all of a narrow path and sort
+// it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`.
+#include <algorithm>
+#include <functional>
+#include <limits>
+
+#include "core/row_order.hpp"
+#include "storage/tables/access_path.hpp"
+#include "storage/tables/queries.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
+
+// Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
+// another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
+constexpr std::uint64_t sorted_by_creation_max = 1000;
+
+class page_reader {
+ public:
+  page_reader(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
+              const query_context& context)
+      : s_(s), resource_(resource), request_(request), context_(context), sort_rows_max_(sort_rows_max), order_(order_in_shard(request)) {}
+
+  void search_by(const finder_declaration& finder, const std::vector<scalar>& arguments) {
+    finder_ = &finder;
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      const auto is = finder.up_to && i + 1 == arguments.size() ? comparison::at_most : comparison::equal;
+      add_condition({finder.fields[i], is, owned_scalar(arguments[i])}, finder.parameter(*resource_.row, i));
+    }
+    if (finder.up_to && request_.sort.empty()) order_ = row_order({{finder.fields.back(), false}});
+  }
+
+  result<page> read() {
+    if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return foreign_cursor();
+    for (const auto& filter : request_.filters) add_condition(filter, resource_.row->fields[filter.field]);
+    auto found = order_.is_by_creation() ? read_by_creation() : read_in_order();
+    if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : refusal();
+    order_.set_bounds(*found, request_);
+    return std::move(*found);
+  }
+
+ private:
+  const page_position* after() const { return request_.after.empty() ? nullptr : &request_.after.front(); }
+  bool is_quick() const { return request_.scan_limit != std::numeric_limits<std::uint64_t>::max(); }
+  bool is_exact(const access_path& path) const { return path.conditions_met == conditions_.size(); }
+
+  void add_condition(const row_filter& filter, const field_spec& f) {
+    conditions_.push_back({filter});
+    const auto operand = filter.operand.view();
+    if (f.format != text_format::phone_number || filter.is != comparison::equal || operand == scalar()) return;
+    if (context_.formats == nullptr || context_.formats->country.empty()) return;
+    if (auto all = spellings_of(s_, *context_.formats, f, std::get<std::string_view>(operand)); all.size() > 1)
+      conditions_.back().spellings = std::move(all);
+  }
+
+  // What is compared inside a record or a list is left to the finder's index.
+  bool matches(const stored_row& r) const {
+    return std::ranges::all_of(conditions_,
+                               [&](const auto& c) { return resource_.row->fields[c.filter.field].has_parts() || c.accepts(r.row); });
+  }
+
+  // The first sort key from `from` on in which matching rows can differ.
+  std::size_t deciding_key(std::size_t from = 0) const {
+    const auto fixes_it = [&](const row_condition& c) {
+      return c.filter.field == order_.keys()[from].field && c.filter.is == comparison::equal && c.spellings.empty();
+    };
+    while (std::ranges::any_of(conditions_, fixes_it)) ++from;
+    return from;
+  }
+
+  bool is_ordered(const access_path& path) const {
+    const auto& key = order_.keys()[deciding_key()];
+    return path.ranges.size() == 1 && (key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0);
+  }
+
+  // Whether an ordered path has rows with equal values in the wanted order, too.
+  bool orders_ties(const access_path& path) const {
+    if (path.open_fields != 1) return path.open_fields == 0;
+    const auto first = deciding_key();
+    return order_.keys()[deciding_key(first + 1)] == sort_key{{}, order_.keys()[first].descending};
+  }
+
+  // The best come first. It stops at one that leaves nothing to pass over or to sort.
+  void gather_paths() {
+    const auto add = [&](std::optional<access_path> path) {
+      if (!path) return false;
+      const bool is_ideal = is_exact(*path) && is_ordered(*path) && orders_ties(*path);
+      const auto is_worse = [&](const access_path& other) { return is_ideal || other.conditions_met < path->conditions_met; };
+      const auto place = std::ranges::find_if(paths_, is_worse);
+      paths_.insert(place, std::move(*path));
+      return is_ideal;
+    };
+    if (finder_ != nullptr && (add(access_path::of_index(s_, resource_, *finder_, conditions_)) || finder_->looks_inside(*resource_.row)))
+      return;
+    if (add(access_path::of_rows(resource_))) return;
+    for (const auto& other : resource_.finders) {
+      if (&other == finder_ || other.looks_inside(*resource_.row)) continue;
+      auto path = access_path::of_index(s_, resource_, other, conditions_);
+      const auto is_compared = [&](const row_condition& c) { return c.filter.field == other.fields.front(); };
+      if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
+      if (auto why = context_.unfinished ? context_.unfinished(other) : std::nullopt)
+        awaited_index_ = std::move(why);
+      else if (add(std::move(path)))
+        return;
+    }
+  }
+
+  // Calls visit(cursor) for each key of the range until it says no.
+  template <class Visit>
+  void scan(const access_path& path, const key_range& range, bool backwards, Visit visit) const {
+    if (range.first >= range.end) return;
+    const auto c = s_.open(path.where());
+    const auto inside = [&] { return backwards ? c->key() >= range.first : c->key() < range.end; };
+    bool there = backwards ? c->seek_before(range.end) : c->seek(range.first);
+    while (there && inside() && visit(*c)) there = backwards ? c->prev() : c->next();
+  }
+
+  std::optional<stored_row> row_at(const access_path& path, const cursor& at) const {
+    const auto id = tail_number(at.key());
+    return path.finder == nullptr ? decode_row(*resource_.row, id, at.value()) : read_row(s_, *resource_.row, resource_.id, id);
+  }
+
+  // Exact up to `most`, and always for a whole collection.
+  std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
+    if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
+    std::uint64_t size = 0;
+    for (const auto& range : path.ranges) scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+    return size;
+  }
+
+  // Nothing: each path has more rows than the budget.
+  std::optional<page> sort_narrowest(std::uint64_t budget) const {
+    const access_path* narrowest = nullptr;
+    for (const auto& path : paths_)
+      if (const auto size = size_of(path, budget); narrowest == nullptr ? size <= budget : size < budget) {
+        narrowest = &path;
+        budget = size;
+      }
+    if (narrowest == nullptr) return std::nullopt;
+    page found;
+    std::vector<page_position> rest;
+    std::set<std::uint64_t> seen;  // a list in a row may have a phone number in two spellings
+    for (const auto& range : narrowest->ranges)
+      scan(*narrowest, range, false, [&](const cursor& at) {
+        const auto row = row_at(*narrowest, at);
+        if (!row || !matches(*row) || (narrowest->ranges.size() > 1 && !seen.insert(row->id).second)) return true;
+        ++found.total;
+        if (after() == nullptr || order_(*after(), *row)) rest.push_back({row->id, order_.behind(*row).values});
+        return true;
+      });
+    const auto end = std::min<std::uint64_t>(rest.size(), request_.offset + request_.limit);
+    std::partial_sort(rest.begin(), rest.begin() + static_cast<std::ptrdiff_t>(end), rest.end(), std::cref(order_));
+    for (auto i = request_.offset; i < end; ++i) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, rest[i].id).value());
+    found.has_more = end < rest.size();
+    return found;
+  }
+
+  // What is left of an ordered path. A position only ever narrows the range, whoever made it.
+  key_range rest_of(const access_path& path, bool backwards) const {
+    key_range range{path.ranges.front().first, path.ranges.front().end};
+    if (after() == nullptr) return range;
+    const auto reached = path.ordered_by ? after()->values[deciding_key()].view() : scalar();
+    auto key = path.ordered_by ? path.prefix(reached) : path.prefix();
+    if (orders_ties(path) && !is_cut_in_index(reached))
+      key = after_prefix(key + number_key(after()->id));
+    else if (backwards)
+      key = after_prefix(key);
+    if (backwards) return {range.first, std::min(range.end, key)};
+    return {std::max(range.first, key), range.end};
+  }
+
+  // Nothing: more rows than the budget had to be passed over, or to be sorted as ties.
+  std::optional<page> walk(const access_path& path, std::uint64_t budget) const {
+    const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
+    const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
+    const bool skips_unread = is_exact(path) && has_ties_in_order && (field == nullptr || field->kind != field_kind::text);
+    const auto end = request_.offset + request_.limit;
+    page found;  // its total counts the matches so far
+    const auto is_on_page = [&] { return found.total >= request_.offset && found.total < end; };
+    std::vector<stored_row> ties;
+    std::string prefix_of_ties;
+    const auto take_ties = [&] {
+      std::sort(ties.begin(), ties.end(), std::cref(order_));
+      for (auto& row : ties) {
+        if (is_on_page()) found.rows.push_back(std::move(row));
+        ++found.total;
+      }
+      ties.clear();
+    };
+    std::uint64_t passed_over = 0;
+    scan(path, rest_of(path, backwards), backwards, [&](const cursor& at) {
+      if (skips_unread && !is_on_page()) return ++found.total <= end;
+      if (!at.key().starts_with(prefix_of_ties)) take_ties();
+      auto row = row_at(path, at);
+      if (row && matches(*row) && (after() == nullptr || order_(*after(), *row))) {
+        ties.push_back(std::move(*row));
+        const auto own = field != nullptr ? field->get(ties.back().row.data()) : scalar();
+        if (has_ties_in_order && !is_cut_in_index(own))
+          take_ties();
+        else if (ties.size() == 1)
+          prefix_of_ties = path.prefix(own);
+      } else {
+        ++passed_over;
+      }
+      return found.total <= end && passed_over + ties.size() <= budget;
+    });
+    if (passed_over + ties.size() <= budget)
+      take_ties();
+    else if (found.total <= end)
+      return std::nullopt;
+    found.has_more = found.total > end;
+    if (found.has_more || after() != nullptr) count_matches(found);
+    return found;
+  }
+
+  void count_matches(page& found) const {
+    const auto most = std::min(request_.count_limit, request_.scan_limit);
+    const bool can_count = is_exact(paths_.front());
+    found.total = can_count ? size_of(paths_.front(), most) : 0;
+    found.is_counted = can_count && (conditions_.empty() || found.total <= most);
+    found.complete = found.is_counted || !can_count || most == request_.count_limit;
+  }
+
+  std::optional<page> read_in_order() {
+    gather_paths();
+    const auto ordered = std::ranges::find_if(paths_, [&](const auto& path) { return is_ordered(path); });
+    const bool can_walk = ordered != paths_.end(), walks_only_matches = can_walk && is_exact(*ordered);
+    auto budget = std::min(first_row_budget, sort_rows_max_);
+    if (is_quick()) return walks_only_matches ? walk(*ordered, budget) : std::nullopt;
+    if (!can_walk) return sort_narrowest(sort_rows_max_);
+    if (!walks_only_matches)
+      if (auto found = sort_narrowest(budget)) return found;  // this also counts them
+    for (;; budget = std::min(budget * row_budget_factor, sort_rows_max_)) {
+      if (auto found = walk(*ordered, budget)) return found;
+      if (auto found = sort_narrowest(budget); found || budget == sort_rows_max_) return found;
+    }
+  }
+
+  // A list that began by time continues so, also after it has grown.
+  std::optional<page> read_by_creation() {
+    if (after() != nullptr) {
+      sort_rows_max_ = std::max(sort_rows_max_, 2 * sorted_by_creation_max);
+      return read_in_order();
+    }
+    auto other = std::exchange(order_, order_.by_number());
+    auto found = read_in_order();
+    if (!found || !found->complete || found->rows.empty() || found->rows.front().created.ms == 0) return found;
+    std::swap(order_, other);
+    if (auto by_time = sort_narrowest(sorted_by_creation_max)) return by_time;
+    std::swap(order_, other);
+    return found;
+  }
+
+  rejection refusal() const {
+    if (awaited_index_) return *awaited_index_;
+    std::string indexes;
+    for (const auto& f : resource_.finders) {
+      if (f.sum_of || !f.among.empty() || f.looks_inside(*resource_.row)) continue;
+      for (std::size_t i = 0; i < f.fields.size(); ++i) indexes.append(i == 0 ? " (" : ", ").append(f.path(*resource_.row, i));
+      indexes += ')';
+    }
+    const bool blames_sort = request_.filters.empty() || order_.keys().front().field;
+    return rejection::invalid(blames_sort ? "sort" : std::string(resource_.row->fields[request_.filters.front().field].name),
+                              "This page needs more rows of '" + resource_.collection + "' than may be read (runtime.sortRowsMax " +
+                                  std::to_string(sort_rows_max_) + "). Filter and sort by the fields of one index, or declare an index." +
+                                  (indexes.empty() ? "" : " There are:" + indexes + "."));
+  }
+
+  const snapshot& s_;
+  const resource_declaration& resource_;
+  const page_request& request_;
+  const query_context& context_;
+  std::uint64_t sort_rows_max_;
+  row_order order_;
+  const finder_declaration* finder_ = nullptr;
+  std::vector<row_condition> conditions_;
+  std::vector<access_path> paths_;          // they view the conditions
+  std::optional<rejection> awaited_index_;  // one that might serve is being built
+};
+
+}  // namespace
+
+result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context) {
+  return page_reader(s, resource, request, sort_rows_max, context).read();
+}
+
+result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
+                       const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context) {
+  page_reader reader(s, resource, request, sort_rows_max, context);
+  reader.search_by(finder, arguments);
+  return reader.read();
+}
+
+}  // namespace crema::storage

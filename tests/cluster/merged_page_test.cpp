@@ -1,0 +1,276 @@
+// Pages of one store and of several, against a model that filters and sorts all rows.
+#include "cluster/door/merged_page.hpp"
+
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <map>
+#include <random>
+#include <set>
+
+#include <crema/system_builder.hpp>
+#include "core/row_order.hpp"
+#include "storage/memory/memory_store.hpp"
+#include "storage/packed/packed_store.hpp"
+#include "storage/tables/queries.hpp"
+#include "storage/write_set.hpp"
+
+namespace crema::cluster::merged_page_test {
+
+namespace {
+
+enum class grade : std::uint8_t { low, middle, high, top };
+constexpr auto texts(grade) { return one_of("Low", "Middle", "High", "Top"); }
+
+struct parcel {
+  static constexpr std::string_view type_name = "parcel";
+  std::string owner{};
+  std::optional<std::int64_t> weight{};
+  std::optional<std::string> label{};
+  grade level{};
+  decimal price{};
+  bool is_paid = false;
+  static field_list fields() {
+    return {field<&parcel::owner>("owner"), field<&parcel::weight>("weight"), field<&parcel::label>("label"),
+            field<&parcel::level>("level"), field<&parcel::price>("price"),   field<&parcel::is_paid>("isPaid")};
+  }
+};
+constexpr std::size_t owner = 0, weight = 1, price = 4, is_paid = 5, field_count = 6;
+
+using numbers = std::vector<std::uint64_t>;
+
+numbers ids(const std::vector<stored_row>& rows) {
+  numbers all;
+  for (const auto& r : rows) all.push_back(r.id);
+  return all;
+}
+
+scalar field_of(const value& row, std::size_t at) { return row.type().fields[at].get(row.data()); }
+
+system_declaration parcels() {
+  system_builder b("parcels");
+  b.context<parcel>("parcel", "parcel", "parcels")
+      .finder("findByOwner", &parcel::owner)
+      .finder("findByOwnerAndLabel", &parcel::owner, &parcel::label)
+      .finder("findByOwnerAndLevel", &parcel::owner, &parcel::level)
+      .finder_among("findByLevel", &parcel::level, {"Low"})
+      .index(&parcel::weight)
+      .index(&parcel::label)
+      .index(&parcel::level)
+      .index(&parcel::owner, &parcel::price)
+      .index(&parcel::level, &parcel::is_paid, &parcel::label);
+  return std::move(b).build();
+}
+
+struct depot {
+  const system_declaration system = parcels();
+  const resource_declaration& resource = *system.contexts[0].resource;
+  std::vector<std::unique_ptr<storage::store>> shards;
+  std::map<std::uint64_t, stored_row> model;
+  std::mt19937 random{1};
+  std::uint64_t sort_rows_max = 100'000;
+  storage::query_context context;
+
+  depot(std::size_t shard_count, std::uint64_t rows) {
+    while (shards.size() < shard_count) shards.push_back(storage::make_packed_store(storage::make_memory_store()));
+    for (std::uint64_t id = 1; id <= rows; ++id) put(id, any_parcel());
+  }
+  std::uint32_t below(std::size_t n) { return static_cast<std::uint32_t>(random() % n); }
+
+  value any_parcel() {
+    const std::string cut(storage::index_text_max, 'm');
+    const std::string words[]{"", "a", "ab", cut.substr(1), cut, cut + "a", cut + "b", cut + "c", "커피"};
+    const std::int64_t weights[]{INT64_MIN, -1, 0, 255, 256, INT64_MAX};
+    parcel p{words[below(3) * 3], weights[below(6)], words[below(9)], static_cast<grade>(below(4)), decimal(below(5) - 2LL, below(2)),
+             below(2) == 0};
+    if (below(5) == 0) p.weight.reset();
+    if (below(5) == 0) p.label.reset();
+    return value::of(p);
+  }
+
+  // An empty row is erased. With shards, the times of creation have nothing to do with the numbers.
+  void put(std::uint64_t id, const value& row) {
+    auto& kept = model.try_emplace(id, stored_row{id, 1, {}, {shards.size() > 1 ? 1 + below(50) : 0}}).first->second;
+    storage::commit_item item;
+    storage::put_row(item, resource.id, id, 1, row, kept.created);
+    storage::derive_index(item, resource, id, kept.row, row);
+    const auto tx = shards[id % shards.size()]->write();
+    storage::visit_changes(item.changes.view(), [&](const auto& c) { storage::apply_change(*tx, c); });
+    const auto key = storage::row_count_key(resource.id);
+    const auto count = storage::read_number(*tx, storage::table::meta, key).value_or(0) + (row ? 1 : 0) - (kept.row ? 1 : 0);
+    tx->put(storage::table::meta, key, storage::number_key(count));
+    tx->commit();
+    kept.row = row;
+    if (!row) model.erase(id);
+  }
+
+  result<page> list(const page_request& request) const {
+    const auto ask = [&](std::size_t shard, const page_request& wanted) {
+      return storage::list_rows(*shards[shard]->read(), resource, wanted, sort_rows_max, context);
+    };
+    return shards.size() == 1 ? ask(0, request) : merged_page(request, shards.size(), std::max(request.limit, 10U), ask);
+  }
+
+  page_request any_request() {
+    page_request q{.limit = 1 + below(25), .sort = {}};
+    for (auto left = below(4); left > 0; --left) {
+      const auto sample = any_parcel();
+      const auto at = below(field_count);
+      const auto is = static_cast<comparison>(below(2) * below(5));
+      if (field_of(sample, at) != scalar()) q.filters.push_back({at, is, owned_scalar(field_of(sample, at))});
+    }
+    for (auto left = below(3); left > 0; --left) q.sort.push_back({below(field_count), below(2) == 0});
+    if (below(4) == 0) q.sort.push_back({{}, below(2) == 0, below(2) == 0});
+    return q;
+  }
+
+  // It shares no comparison with what is tested.
+  numbers expected(const page_request& q) const {
+    std::vector<stored_row> rows;
+    for (const auto& entry : model) rows.push_back(entry.second);
+    for (const auto& f : q.filters)
+      std::erase_if(rows, [&](const stored_row& r) {
+        const auto sign = ordered_key(field_of(r.row, f.field)).compare(ordered_key(f.operand.view()));
+        const bool holds[]{sign == 0, sign > 0, sign >= 0, sign < 0, sign <= 0};
+        return field_of(r.row, f.field).index() == 0 || !holds[static_cast<int>(f.is)];
+      });
+    const auto sort = q.sort.empty() ? std::vector<sort_key>{{{}, false, true}} : q.sort;
+    if (sort.back().descending) std::ranges::reverse(rows);
+    for (auto by = sort.rbegin(); by != sort.rend(); ++by) {
+      std::map<std::uint64_t, std::string> keys;
+      for (const auto& r : rows) {
+        const auto s = by->field ? field_of(r.row, *by->field) : scalar(by->by_creation ? r.created.ms : 0);
+        keys[r.id] = s.index() == 0 ? "" : "+" + ordered_key(s);
+      }
+      std::stable_sort(rows.begin(), rows.end(),
+                       [&](auto& a, auto& b) { return by->descending ? keys[b.id] < keys[a.id] : keys[a.id] < keys[b.id]; });
+    }
+    return ids(rows);
+  }
+
+  numbers follow(
+      page_request q, const std::function<void()>& between_pages = [] {}) const {
+    for (numbers all;; between_pages()) {
+      const auto found = list(q);
+      REQUIRE(found);
+      for (const auto& r : found->rows) all.push_back(r.id);
+      REQUIRE(all.size() <= 2 * model.size());
+      if (!found->has_more) return all;
+      q.after = found->end;
+    }
+  }
+};
+
+numbers slice(const numbers& all, std::size_t from, std::size_t to) {
+  return {all.data() + std::min(from, all.size()), all.data() + std::min(to, all.size())};
+}
+
+}  // namespace
+
+TEST_CASE("pages: any page, and those before and behind it, are as the model has them") {
+  depot d(GENERATE(1U, 3U), 120);
+  int answered = 0;
+  for (int round = 0; round < 1500; ++round) {
+    INFO("round " << round << " with shards: " << d.shards.size());
+    auto q = d.any_request();
+    q.offset = d.below(2) * d.below(40);
+    d.sort_rows_max = round % 2 == 0 ? 1000 : 100 / d.shards.size();  // too few to sort all: it has to walk
+    const auto all = d.expected(q);
+    const auto check = [&](const numbers& wanted) {
+      auto found = d.list(q);
+      REQUIRE((found || d.sort_rows_max < 1000));
+      if (!found) return page();
+      ++answered;
+      REQUIRE(ids(found->rows) == wanted);
+      if (found->is_counted) REQUIRE(found->total == all.size());
+      return *found;
+    };
+    const auto begin = q.offset, end = begin + q.limit;
+    const auto found = check(slice(all, begin, end));
+    if (found.rows.empty()) continue;
+    REQUIRE(found.has_more == (end < all.size()));
+    q.offset = 0;
+    q.after = found.end;
+    check(slice(all, end, end + q.limit));
+    q.after = found.begin;
+    q.sort = row_order(q.sort).reversed().keys();
+    const auto before = slice(all, begin - std::min<std::size_t>(begin, q.limit), begin);
+    check({before.rbegin(), before.rend()});
+  }
+  CHECK(answered > 2500);
+}
+
+TEST_CASE("pages: while others are written, each row that stays as it is comes once, in its place") {
+  depot d(GENERATE(1U, 3U), 120);
+  for (int round = 0; round < 300; ++round) {
+    INFO("round " << round);
+    const auto q = d.any_request();
+    auto wanted = d.expected(q);
+    std::set<std::uint64_t> written;
+    auto seen = d.follow(q, [&] { d.put(*written.insert(1 + d.below(180)).first, d.below(3) == 0 ? value() : d.any_parcel()); });
+    for (auto* list : {&wanted, &seen}) std::erase_if(*list, [&](auto id) { return written.contains(id); });
+    REQUIRE(seen == wanted);
+  }
+}
+
+TEST_CASE("pages: by creation, each row comes once although clocks step, and shards outgrow what is sorted by time") {
+  std::uint64_t highest = GENERATE(1998U, 2001U, 2100U);
+  depot d(2, highest);
+  const auto wanted = d.expected({.sort = {{}}});
+  auto seen = d.follow({.limit = 170, .sort = {{{}, GENERATE(false, true), true}}}, [&] { d.put(++highest, d.any_parcel()); });
+  std::ranges::sort(seen);
+  CHECK(std::ranges::adjacent_find(seen) == seen.end());
+  CHECK(slice(seen, 0, wanted.size()) == wanted);
+}
+
+TEST_CASE("pages: an index serves any depth without sorting or passing over a row, and anything else has a limit") {
+  depot d(GENERATE(1U, 3U), 200);
+  d.sort_rows_max = 0;
+  const row_filter of_nobody{owner, comparison::equal, owned_scalar(std::string_view())};
+  const row_filter light{weight, comparison::less, owned_scalar(std::int64_t{256})};
+  for (const bool descending : {false, true})
+    for (const auto& q : {page_request{.limit = 7, .sort = {{weight, descending}}},
+                          page_request{.limit = 7, .sort = {{weight, descending}}, .filters = {light}},
+                          page_request{.limit = 7, .sort = {{price, descending}}, .filters = {of_nobody}}})
+      CHECK(d.follow(q) == d.expected(q));
+  CHECK_FALSE(d.list({.limit = 1, .sort = {{weight}}, .filters = {light}, .count_limit = 5})->is_counted);
+
+  page_request paid{.sort = {}, .filters = {{is_paid, comparison::equal, owned_scalar(true)}}};
+  REQUIRE_FALSE(d.list(paid));
+  CHECK(d.list(paid).why().field == "isPaid");
+  CHECK_THAT(d.list(paid).why().detail, Catch::Contains("(owner, price)"));
+  d.sort_rows_max = paid.scan_limit = 1000;
+  CHECK_FALSE(d.list(paid)->complete);
+}
+
+TEST_CASE("pages: an index that is being built is not read") {
+  depot d(1, 50);
+  d.context.unfinished = [](const auto&) { return rejection{rejection_kind::building, "Wait.", {}, 0}; };
+  const page_request q{.sort = {{weight}}};
+  CHECK(d.follow(q) == d.expected(q));
+  d.sort_rows_max = 49;
+  REQUIRE_FALSE(d.list(q));
+  CHECK(d.list(q).why().kind == rejection_kind::building);
+}
+
+TEST_CASE("pages: a forged position is refused, or leads to rows that the filters select") {
+  depot d(GENERATE(1U, 3U), 60);
+  int refused = 0, shown = 0;
+  for (int round = 0; round < 2000; ++round) {
+    auto q = d.any_request();
+    const auto allowed = d.expected(q);
+    page_position forged{numbers{0, 30, UINT64_MAX}[d.below(3)]};
+    for (auto left = d.below(3); left > 0; --left) forged.values.emplace_back(field_of(d.any_parcel(), d.below(field_count)));
+    q.after.assign(1 + d.below(3), forged);
+    const auto found = d.list(q);
+    if (!found) {
+      REQUIRE(found.why().field == "cursor");
+      ++refused;
+      continue;
+    }
+    for (const auto& r : found->rows) REQUIRE(std::ranges::count(allowed, r.id) == 1);
+    shown += !found->rows.empty();
+  }
+  CHECK(std::min(refused, shown) > 30);
+}
+
+}  // namespace crema::cluster::merged_page_test
