@@ -628,10 +628,16 @@ export type components = {
             number: number;
             /** Format: int64 */
             size: number;
-            /** Format: int64 */
-            totalElements: number;
-            /** Format: int64 */
-            totalPages: number;
+            /**
+             * Format: int64
+             * @description Left out where counting the matches would take long.
+             */
+            totalElements?: number;
+            /**
+             * Format: int64
+             * @description Left out where counting the matches would take long.
+             */
+            totalPages?: number;
         };
         permission: {
             may: string[];
