@@ -1,11 +1,11 @@
 """A customer pays on her phone: the shop's page goes to the provider and back. The provider is the sandbox."""
 
 import re
-from datetime import UTC, datetime, timedelta
 
 import pytest
+import requests
 from chromium import TOUCH
-from crema import SETTABLE_CLOCK, set_clock, total, wait_until
+from crema import total, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
 
@@ -69,14 +69,15 @@ def test_cafeteria_customer_closes_the_tab_and_pays_later(paying_node, sandbox, 
 
 
 def test_a_payment_after_the_expiry_is_given_back_in_korean(paying_node, sandbox, visit, check_accessibility, phone):
-    node = paying_node("stripe", {**SETTABLE_CLOCK, "payment.expiryMs": 120_000})
+    node = paying_node("stripe", {"payment.expiryMs": 10_000})
     sandbox.faults(lateMs=600_000)
     page = visit(node, "shop", language="ko", **TOUCH)
     order(page, phone)
-    press(page, "Pay late")
-    expect(card(page)).to_be_visible()
-    # Less than the five minutes for which the signature of a webhook is valid.
-    set_clock(node, datetime.now(UTC) + timedelta(minutes=2))
+    # Not in the browser, which may be slower than the expiry.
+    payment_url = wait_until(lambda: node.get("/orders/1").json().get("paymentUrl"))
+    assert requests.post(payment_url, data={"outcome": "late"}, allow_redirects=False, timeout=30).ok
+    page.wait_for_url(f"{sandbox.base}/**")
+    page.goto(f"{node.base}/ui/shop")
     expect(card(page)).to_contain_text("주문이 만료되었어요")
     sandbox.settle()
     expect(card(page)).to_contain_text("주문이 종료된 뒤에 결제되었어요. ₩500 환불이 완료되었어요")
