@@ -1,13 +1,16 @@
 // Fills a data directory with complete orders: order, payment, sale, drink, their rows in three views, and a notification each.
 //
-//   bulk_load DIRECTORY ORDERS [ORDERS_A_PHONE]     DIRECTORY is what `crema serve --data` takes; orders that are there count.
-//                                                   Progress on stderr.
+//   bulk_load [--year] DIRECTORY ORDERS [ORDERS_A_PHONE]
+//
+// DIRECTORY is what `crema serve --data` takes; orders that are there count. Progress is on stderr. With --year, the orders are spread
+// evenly over the days of 2025, with three products and 499 amounts; suite/rows/query.py gives PostgreSQL the same.
 //
 // How: a real node in this process, asked through its front door, with no HTTP before it. What it writes is then what a node writes, by
 // construction, down to checksums, outbox and checkpoints; records made up here would have to be kept like it by hand. Many orders are
 // under way at once, and a commit waits a little for more of them, so that one takes in thousands of records.
 // Phone numbers lie far from each other, as customers' do: phone_of is also known to requests.lua.
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <charconv>
 #include <chrono>
@@ -34,6 +37,27 @@ using namespace crema;
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t under_way_max = 8000;
+constexpr std::int64_t year_begins_ms = 1'735'689'600'000, day_ms = 86'400'000;
+constexpr std::uint64_t days = 365;
+
+// The machine's clock, until a day of the year is begun. That day passes in time lapse, and stops at its last millisecond.
+class time_lapse_clock final : public actors::clock {
+ public:
+  void begin_day(std::uint64_t day) {
+    begun_us_ = steady_us();
+    midnight_ms_ = year_begins_ms + static_cast<std::int64_t>(day) * day_ms;
+  }
+  timestamp wall() const noexcept override {
+    constexpr std::int64_t ms_per_us = 10;
+    const std::int64_t midnight_ms = midnight_ms_, begun_us = begun_us_;
+    return midnight_ms == 0 ? machine_.wall() : timestamp{midnight_ms + std::min((steady_us() - begun_us) * ms_per_us, day_ms - 1)};
+  }
+  std::int64_t steady_us() const noexcept override { return machine_.steady_us(); }
+
+ private:
+  actors::system_clock machine_;
+  std::atomic<std::int64_t> midnight_ms_ = 0, begun_us_ = 0;
+};
 
 class silent_sink final : public notification_sink {
  public:
@@ -47,10 +71,15 @@ std::string phone_of(std::uint64_t customer) {
   return text;
 }
 
-command_request order_of(const std::string& phone, std::uint16_t context) {
+cafeteria::place_order varied_order(const std::string& phone, std::uint64_t n) {
+  constexpr std::array products{"coffee", "latte", "tea"};
+  return {phone, products[n % products.size()], 2, static_cast<std::int64_t>(1000 + n * 307 % 499 * 100)};
+}
+
+command_request request_of(cafeteria::place_order order, std::uint16_t context) {
   command_request r;
   r.context = context;
-  r.command = value::of(cafeteria::place_order{phone, "coffee", 2, 1000});
+  r.command = value::of(std::move(order));
   r.trace.sampled = false;
   r.time_limit = 60s;
   return r;
@@ -58,6 +87,7 @@ command_request order_of(const std::string& phone, std::uint16_t context) {
 
 actors::runtime_settings settings_for_bulk() {
   actors::runtime_settings s;
+  s.clock_jump_min = days * 24h;
   s.batch_wait = 2ms;
   s.batch_items_max = 100000;
   s.awake_max = 4 * under_way_max;
@@ -74,7 +104,9 @@ actors::runtime_settings settings_for_bulk() {
 
 class loader {
  public:
-  explicit loader(const std::string& directory) : disk_(storage::open_node_store(directory, {})), node_(parts(), settings_for_bulk()) {
+  loader(const std::string& directory, bool is_year)
+      : is_year_(is_year), disk_(storage::open_node_store(directory, {})), node_(parts(), settings_for_bulk()) {
+    if (is_year_) time_.begin_day(0);
     node_.start();
   }
   ~loader() { node_.stop(); }
@@ -86,8 +118,15 @@ class loader {
     const auto context = system_.context_named("order").index;
     wait_until([this] { return node_.ready(); });
     first_ = rows({false, context});
-    for (std::uint64_t n = first_; n < count && place(phone_of(n / orders_a_phone), context); ++n)
+    for (std::uint64_t n = first_; n < count; ++n) {
+      if (is_year_ && (n == first_ || n * days / count != (n - 1) * days / count)) {
+        wait_until([this] { return under_way_ == 0; });
+        time_.begin_day(n * days / count);
+      }
+      const auto phone = phone_of(n / orders_a_phone);
+      if (!place(request_of(is_year_ ? varied_order(phone, n) : cafeteria::place_order{phone, "coffee", 2, 1000}, context))) break;
       if (n % 1000 == 0) show(n, count);
+    }
     wait_until([this] { return under_way_ == 0; });
     if (!refused_.empty()) {
       std::fprintf(stderr, "\nbulk_load: an order was refused: %s\n", refused_.c_str());
@@ -116,14 +155,14 @@ class loader {
   }
 
   // Waits for a place among those under way. False: an earlier one was refused.
-  bool place(const std::string& phone, std::uint16_t context) {
+  bool place(command_request order) {
     {
       std::unique_lock lock(mutex_);
       changed_.wait(lock, [this] { return under_way_ < under_way_max; });
       if (!refused_.empty()) return false;
       ++under_way_;
     }
-    node_.ask(order_of(phone, context), [this](const command_answer& a) {
+    node_.ask(std::move(order), [this](const command_answer& a) {
       const std::lock_guard lock(mutex_);
       if (a.refused) refused_ = a.refused->detail;
       --under_way_;
@@ -146,8 +185,9 @@ class loader {
   }
 
   bool complete(std::uint64_t count) {
-    for (std::size_t view = 0; view < system_.views.size(); ++view)
-      if (rows({true, static_cast<std::uint16_t>(view)}) < count) return false;
+    constexpr std::uint16_t views_of_each_order = 3;  // mypages, orderinfos and salePages
+    for (std::uint16_t view = 0; view < views_of_each_order; ++view)
+      if (rows({true, view}) < count) return false;
     const auto& contexts = node_.shared().contexts;
     return std::all_of(contexts.begin(), contexts.end(), [](const auto& c) { return c.outbox.load() == 0; });
   }
@@ -161,9 +201,10 @@ class loader {
                  static_cast<unsigned long long>(count), seconds, static_cast<double>(n - std::min(n, first_)) / std::max(seconds, 0.001));
   }
 
+  const bool is_year_;
   const system_declaration system_ = cafeteria::cafeteria();
   std::unique_ptr<storage::store> disk_;
-  actors::system_clock time_;
+  time_lapse_clock time_;
   telemetry::metrics metrics_;
   telemetry::trace_ring traces_{telemetry::trace_settings{}};
   actors::node node_;
@@ -187,13 +228,18 @@ std::optional<std::uint64_t> number(std::string_view text) {
 }  // namespace
 
 int main(int argc, char** argv) try {
+  const bool is_year = argc > 1 && std::string_view(argv[1]) == "--year";
+  if (is_year) {
+    --argc;
+    ++argv;
+  }
   const auto orders = argc > 2 ? number(argv[2]) : std::nullopt;
   const auto orders_a_phone = argc > 3 ? number(argv[3]) : 1;
   if (!orders || !orders_a_phone || argc > 4) {
-    std::fputs("usage: bulk_load DIRECTORY ORDERS [ORDERS_A_PHONE]\n", stderr);
+    std::fputs("usage: bulk_load [--year] DIRECTORY ORDERS [ORDERS_A_PHONE]\n", stderr);
     return 2;
   }
-  return loader(argv[1]).load(*orders, *orders_a_phone) ? 0 : 1;
+  return loader(argv[1], is_year).load(*orders, *orders_a_phone) ? 0 : 1;
 } catch (const std::exception& e) {
   std::fprintf(stderr, "bulk_load: %s\n", e.what());
   return 1;

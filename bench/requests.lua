@@ -2,6 +2,7 @@
 --   post                an order with a random phone number
 --   again PHONES        an order with a random phone number of so many, who come back
 --   get HIGHEST         GET /orders/{id} with a random id from 1 to HIGHEST
+--   path PATH           GET PATH
 --   book [PATH]         a stay in a hotel's room with a random even number, for a random guest and host
 --   finder PHONES       the page of a random phone number of those that bulk_load gives out
 --   orders PATH COUNT   so many orders at PATH
@@ -67,6 +68,9 @@ local ask = {
   get = function()
     return wrk.format("GET", "/orders/" .. math.random(1, highest))
   end,
+  path = function()
+    return wrk.format("GET", path)
+  end,
   finder = function()
     -- As phone_of in bulk_load.cpp: numbers that lie far from each other.
     local number = (math.random(0, highest - 1) * 61803399) % 100000000
@@ -76,7 +80,7 @@ local ask = {
 
 function init(arguments)
   math.randomseed(tonumber(arguments[1]))
-  request = assert(ask[arguments[2]], "post, again, orders, paid, session, book, get or finder")
+  request = assert(ask[arguments[2]], "post, again, orders, paid, session, book, get, path or finder")
   highest, path = tonumber(arguments[3]) or 1, arguments[3]
   if arguments[2] == "paid" then
     local last_order_at = now_s() + tonumber(arguments[4])

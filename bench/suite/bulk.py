@@ -6,12 +6,21 @@ import subprocess
 from suite.figures import MeasuredWrongly
 
 
-def bulk_load(bench, directory, orders, orders_a_phone=1, keep=False):
+def bulk_load(bench, directory, orders, orders_a_phone=1, keep=False, flags=()):
     """A data directory, at DIRECTORY/data as a crema.Node has it, with so many complete orders. With `keep` those that are there count."""
     if not keep:
         shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True, exist_ok=True)
     bench.progress(f"{directory.name}: loading {orders:,} orders")
-    ended = subprocess.run([bench.binary("bulk_load"), str(directory / "data"), str(orders), str(orders_a_phone)])
+    ended = subprocess.run([bench.binary("bulk_load"), *flags, str(directory / "data"), str(orders), str(orders_a_phone)])
     if ended.returncode != 0:
         raise MeasuredWrongly(f"bulk_load ended with {ended.returncode}; what it said is above")
+
+
+def year_of_orders(bench, orders):
+    """The directory of a node whose orders are spread over 2025, ten for each customer. It is kept from run to run: add no orders to it."""
+    directory = bench.directory / f"year-{orders}"
+    if not (directory / "complete").exists():
+        bulk_load(bench, directory, orders, orders_a_phone=10, flags=["--year"])
+        (directory / "complete").touch()
+    return directory

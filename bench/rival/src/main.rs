@@ -2,7 +2,9 @@
 //!
 //!     rival PORT 'host=/run/postgresql user=postgres' >notifications.log
 
-use axum::{extract::State, http::StatusCode, routing::post, serve::ListenerExt, Json, Router};
+mod pages;
+
+use axum::{extract::State, http::StatusCode, routing::get, routing::post, serve::ListenerExt, Json, Router};
 use serde::{Deserialize, Serialize};
 use std::{error::Error, time::Duration};
 use tokio::sync::{mpsc, oneshot, Mutex};
@@ -78,7 +80,8 @@ async fn main() -> Result<(), Failure> {
     let (sender, receiver) = mpsc::channel(16 * BATCH_MAX);
     let queue = Mutex::new(receiver);
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", port.parse()?)).await?.tap_io(|socket| drop(socket.set_nodelay(true)));
-    let serve = async { Ok(axum::serve(listener, Router::new().route("/orders", post(place)).with_state(sender)).await?) };
+    let orders = post(place).with_state(sender).merge(get(pages::page).with_state(pages::Reader::open(database).await?));
+    let serve = async { Ok(axum::serve(listener, Router::new().route("/orders", orders)).await?) };
     // Two writers: one works while the other waits for the disk.
     tokio::try_join!(serve, write(database, &queue), write(database, &queue), relay(database))?;
     Ok(())

@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, pages, paid, post, profile, rival, scale, single, stored, waiting)
+                        kafka, messages, outage, pages, paid, post, profile, query, rival, scale, single, stored, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -15,6 +15,8 @@ ROWS = {
     "before": before.measure,
     "get": get.measure,
     "finder": finder.measure,
+    "query": query.measure,
+    "tenfold": query.measure_tenfold,
     "growth": growth.measure_growth,
     "disk": growth.measure_disk,
     "memory": stored.measure_memory,
