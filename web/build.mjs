@@ -1,11 +1,13 @@
 // Builds the pages into dist/ (or --out DIR): index.html, and scripts and styles with a hash of their content in their names.
 //   npm run build             npm run dev [-- http://127.0.0.1:8080]: builds again at each change, in front of a running node
 //   --generic                 without the pages of systems, for other programs than crema; npm run build puts these into generic/
+//   --sizes                   prints what a first visit of each page loads, and fails above the budget; npm run check does it
 //   npm test                  builds and runs tests/
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { gzipSync } from "node:zlib";
 import * as esbuild from "esbuild";
 import { serve } from "./serve.mjs";
 
@@ -57,6 +59,7 @@ const pages = {
   splitting: true,
   target: "es2022",
   minify: true,
+  charset: "utf8",
   legalComments: "none",
   entryNames: "[name]-[hash]",
   chunkNames: "[name]-[hash]",
@@ -82,6 +85,21 @@ const index = {
   name: "index",
   setup: build => build.onEnd(result => (result.errors.length ? undefined : writeIndex(result.metafile))),
 };
+
+const FIRST_VISIT_BYTES_MAX = 150_000; // ADR 112
+
+function checkSizes({ outputs }) {
+  const gzipped = file => gzipSync(readFileSync(path.resolve(here, file)), { level: 9 }).length;
+  const [app, { cssBundle }] = Object.entries(outputs).find(([, o]) => o.entryPoint === "app.tsx");
+  for (const [script, { entryPoint }] of Object.entries(outputs).filter(([, o]) => o.entryPoint)) {
+    const loaded = new Set([path.join(out, "index.html"), path.join(out, "icon.svg"), app, cssBundle, script]);
+    for (const file of loaded)
+      for (const other of outputs[file]?.imports ?? []) if (other.kind === "import-statement") loaded.add(other.path);
+    const bytes = [...loaded].reduce((sum, file) => sum + gzipped(file), 0);
+    console.log(`${(bytes / 1000).toFixed(1)} kB  ${entryPoint}`);
+    if (bytes > FIRST_VISIT_BYTES_MAX) throw new Error(`${entryPoint} loads more than ${FIRST_VISIT_BYTES_MAX} bytes`);
+  }
+}
 
 async function buildTests() {
   const tests = readdirSync(path.join(here, "tests")).filter(name => /\.test\.tsx?$/.test(name));
@@ -110,6 +128,7 @@ if (process.argv.includes("--tests")) {
     await context.watch();
     serve(out, process.argv.find(word => word.startsWith("http")) ?? "http://127.0.0.1:8080");
   } else {
-    await esbuild.build({ ...pages, plugins: [systems, index], logLevel: "warning" });
+    const { metafile } = await esbuild.build({ ...pages, plugins: [systems, index], logLevel: "warning" });
+    if (process.argv.includes("--sizes")) checkSizes(metafile);
   }
 }
