@@ -121,6 +121,30 @@ def test_a_finder_and_its_link(node, visit, phone):
         expect(shared.get_by_role("link", name=str(order_id), exact=True)).to_be_visible()
 
 
+def test_filters_and_sorting_make_the_list_its_file_and_its_link(make_node, visit, check_accessibility):
+    node = make_node()
+    for product, amt in (("tea", 300), ("tea", 100), ("coffee", 400), ("tea", 200)):
+        place(node, product=product, amt=amt)
+    page = visit(node, "console/data/orders")
+    for field, sign, value in (("productName", "=", "tea"), ("amt", ">", "100"), ("createTime", "≥", "2020-01-01T00:00")):
+        page.get_by_role("combobox", name="Field").select_option(field)
+        page.get_by_role("combobox", name="Comparison").select_option(label=sign)
+        page.get_by_label("Value").fill(value)
+        page.get_by_role("button", name="Add filter").click()
+    expect(page.get_by_role("rowheader")).to_have_text(["1", "4"])
+    by_amount = page.get_by_role("button", name="amt", exact=True)
+    by_amount.click()
+    expect(page.get_by_role("rowheader")).to_have_text(["4", "1"])
+    expect(by_amount).to_be_focused()
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Save for a spreadsheet").click()
+    assert [line.split(",")[0] for line in saved.value.path().read_text().splitlines()[1:]] == ["4", "1"]
+    shared = visit(node, page.url.split("/ui/")[1], language="ko-KR", colours="dark", size=PHONE)
+    shared.get_by_role("button", name="productName = tea 삭제").click()
+    expect(shared.get_by_role("rowheader")).to_have_text(["4", "1", "3"])
+    check_accessibility(shared)
+
+
 def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, tmp_path, phone):
     node = make_node()
     wrk(tmp_path, node.base + "/orders", order_body(), 3)

@@ -51,11 +51,23 @@ interface Finder {
   readonly fields: readonly FieldType[];
 }
 
+const OPERATORS = ["eq", "gte", "gt", "lte", "lt"] as const;
+
+export interface Filter {
+  /** "amt", "amt[gte]". */
+  readonly parameter: string;
+  readonly field: FieldType;
+  readonly operator: (typeof OPERATORS)[number];
+}
+
 export interface Collection {
   readonly name: string;
   readonly singular: string;
   readonly fields: readonly FieldType[];
   readonly finders: readonly Finder[];
+  readonly filters: readonly Filter[];
+  /** The fields that sort at any size. */
+  readonly indexed: readonly string[];
   readonly commands: readonly Command[];
   readonly actions: readonly Command[];
   readonly canRemove: boolean;
@@ -102,6 +114,7 @@ interface Operation {
     readonly required?: boolean;
     readonly schema?: Schema;
   }[];
+  readonly "x-crema-indexed"?: readonly string[];
   readonly requestBody?: { readonly content: Content };
   readonly responses: Readonly<Record<string, { readonly content?: Content }>>;
 }
@@ -210,6 +223,13 @@ function findersOf({ paths }: Document, path: string): Finder[] {
     }));
 }
 
+const filtersOf = (field: FieldType, list: Operation | undefined): Filter[] =>
+  OPERATORS.map(operator => ({
+    field,
+    operator,
+    parameter: operator === "eq" ? field.name : `${field.name}[${operator}]`,
+  })).filter(({ parameter }) => list?.parameters?.some(({ name }) => name === parameter));
+
 // A collection is what has pages, and rows by their numbers.
 function collectionAt(document: Document, path: string): Collection | undefined {
   const { paths } = document;
@@ -231,10 +251,14 @@ function collectionAt(document: Document, path: string): Collection | undefined 
     .flatMap(([other, { post }]) =>
       commandsOf("POST", post).map(one => ({ ...one, action: other.slice(below.length) })),
     );
+  const fields = order.flatMap(field => (properties[field] ? [fieldOf(field, properties[field], false)] : []));
+  const list = paths[path]?.get;
   return {
     name,
     singular,
-    fields: order.flatMap(field => (properties[field] ? [fieldOf(field, properties[field], false)] : [])),
+    fields,
+    filters: fields.flatMap(field => filtersOf(field, list)),
+    indexed: list?.["x-crema-indexed"] ?? [],
     finders: findersOf(document, path),
     commands: [...commandsOf("POST", paths[path]?.post), ...commandsOf("PATCH", patch), ...commandsOf("PUT", put)],
     actions,

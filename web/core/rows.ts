@@ -33,15 +33,21 @@ export const create = async <T extends object>(path: string, body: object, waitS
 
 export interface Found<T> {
   readonly rows: readonly T[];
-  /** With those that were not read. */
+  /** With those that were not read. Where the node has not counted them, one more than were read. */
   readonly total: number;
 }
 
 const AT_ONCE = 200;
 
 export interface Paged {
-  readonly page: { readonly totalElements: number; readonly totalPages: number };
+  /** A filtered list has no total where counting would cost too much. */
+  readonly page: { readonly totalElements?: number };
+  readonly _links?: { readonly [L in "next" | "prev"]?: { readonly href: string } };
 }
+
+/** The parameter that leads to a neighbouring page: "cursor=…". The rest of the link is not used, as a proxy may have another address. */
+export const positionOf = (answer: unknown, link: "next" | "prev"): string | undefined =>
+  (answer as Paged)._links?.[link]?.href.match(/[?&]((?:cursor|page)=[^&]+)/)?.[1];
 
 /** A list that is longer than one page: to its end, or `pagesMax` pages of it. */
 export async function readPages<T extends Numbered>(
@@ -51,12 +57,15 @@ export async function readPages<T extends Numbered>(
 ): Promise<Found<T>> {
   const rows = new Map<number, T>(); // what moves from page to page meanwhile counts once
   const sized = withQuery(path, `size=${AT_ONCE}`);
-  for (let number = 0; ; ++number) {
-    const answer = await read<Paged>(`${sized}&page=${number}`, signal);
+  let counted = 0; // a later page may lack the total that the first had
+  for (let count = 1, page = sized; ; ++count) {
+    const answer = await read<Paged>(page, signal);
     for (const row of rowsOf<T>(answer)) rows.set(row.id, row);
-    const { totalElements, totalPages } = answer.page;
-    if (number + 1 >= totalPages) return { rows: [...rows.values()], total: rows.size };
-    if (number + 1 >= pagesMax) return { rows: [...rows.values()], total: totalElements };
+    counted = answer.page.totalElements ?? counted;
+    const next = positionOf(answer, "next");
+    if (!next) return { rows: [...rows.values()], total: rows.size };
+    if (count >= pagesMax) return { rows: [...rows.values()], total: Math.max(counted, rows.size + 1) };
+    page = `${sized}&${next}`;
   }
 }
 

@@ -142,7 +142,7 @@ async function saveCsv(path: string, name: string): Promise<void> {
   URL.revokeObjectURL(file);
 }
 
-/** Saves all rows as a file for a spreadsheet. `path`: "/orders", or a finder with its values, without page, size and sort. */
+/** Saves all rows as a file for a spreadsheet. `path`: "/orders", or a finder with its values, without page and size. */
 export const SaveCsv = ({ path, name, label }: { path: string; name: string; label?: string }) => (
   <Act onAct={() => saveCsv(path, name)}>{label ?? say("saveCsv")}</Act>
 );

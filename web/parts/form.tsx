@@ -17,7 +17,7 @@ import { say } from "./texts";
 export interface Field extends Limits {
   readonly name: string;
   readonly label: string;
-  readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo";
+  readonly kind: "text" | "phone" | "number" | "date" | "time" | "dateTime" | "choice" | "yesNo";
   readonly required?: boolean;
   readonly value?: Value | undefined;
   readonly choices?: readonly { readonly value: string; readonly label: string }[] | undefined;
@@ -79,6 +79,7 @@ const inputTypes: Partial<Record<Field["kind"], string>> = {
   number: "text",
   date: "date",
   time: "time",
+  dateTime: "datetime-local",
 };
 
 function Input({ field, id, refused }: { field: Field; id: string; refused: string | undefined }) {

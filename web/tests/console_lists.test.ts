@@ -63,21 +63,44 @@ test("a history tells what each event changed", () => {
 
 const turn = () => new Promise(resolve => setImmediate(resolve));
 
+const numberIn = (position: string) => Number(position.split("=")[1]);
+
 function listOf(total: number) {
   const asked: number[] = [];
-  const read = async (page: number, size: number) => {
+  const read = async (position: string) => {
+    const page = numberIn(position);
     asked.push(page);
-    const rows = Array.from({ length: Math.max(0, Math.min(size, total - page * size)) }, (_, i) => ({
-      id: page * size + i,
-    }));
-    return { _embedded: { rows }, page: { totalElements: total } };
+    const rows = Array.from({ length: Math.min(PAGE, total - page * PAGE) }, (_, i) => ({ id: page * PAGE + i }));
+    const _links = (page + 1) * PAGE < total ? { next: { href: `/rows?cursor=${page + 1}` } } : {};
+    return { _embedded: { rows }, _links, page: { totalElements: total } };
   };
   return { asked, read };
 }
 
+test("pages join without a gap or a repeated row while newer rows arrive", async () => {
+  let newest = 1000;
+  const pages = new RowPages(async position => {
+    const first = position.startsWith("cursor") ? numberIn(position) : newest - PAGE * numberIn(position);
+    const rows = Array.from({ length: PAGE }, (_, i) => ({ id: first - i }));
+    return { _embedded: { rows }, _links: { next: { href: `/rows?cursor=${first - PAGE}&size=100` } }, page: {} };
+  });
+  const joint = () => [pages.at(PAGE - 1)?.id, pages.at(PAGE)?.id];
+  pages.show(0, 20);
+  await turn();
+  newest += 5;
+  pages.show(PAGE - 5, PAGE + 5);
+  await turn();
+  assert.deepEqual([joint(), pages.total.value, pages.isCounted], [[901, 900], 2 * PAGE, false]);
+  await pages.refresh();
+  await turn();
+  assert.deepEqual(joint(), [906, 905]);
+});
+
 test("only the pages in view are read, and each once", async () => {
   const { asked, read } = listOf(100_000);
   const pages = new RowPages(read);
+  pages.show(0, 20);
+  await turn();
   pages.show(PAGE - 5, PAGE + 20);
   pages.show(PAGE - 4, PAGE + 21);
   await turn();
@@ -101,21 +124,24 @@ test("pages that are far away are forgotten", async () => {
 
 test("a plain array does not say how many rows there are, so one looks further until they end", async () => {
   const rows = Array.from({ length: PAGE + 7 }, (_, id) => ({ id }));
-  const pages = new RowPages(async (page, size) => rows.slice(page * size, (page + 1) * size));
+  const pages = new RowPages(async position => rows.slice(numberIn(position) * PAGE).slice(0, PAGE));
   pages.show(0, 20);
   await turn();
-  assert.equal(pages.total.value, 2 * PAGE);
+  assert.deepEqual([pages.total.value, pages.isCounted], [PAGE, false]);
   pages.show(PAGE, PAGE + 20);
   await turn();
   assert.equal(pages.total.value, PAGE + 7);
+  pages.show(PAGE, 2 * PAGE);
+  await turn();
+  assert.equal(pages.total.value, PAGE + 7, "an empty page behind the end adds no rows");
 });
 
 test("what fails is told, and rows that were read stay", async () => {
   let fails = false;
   const { read } = listOf(10);
-  const pages = new RowPages(async (page, size) => {
+  const pages = new RowPages(async position => {
     if (fails) throw new Problem(500, "It threw.");
-    return read(page, size);
+    return read(position);
   });
   pages.show(0, 9);
   await turn();

@@ -1,4 +1,4 @@
-// The receipts of a day, the newest first. Each leads to its order, to print it again or to refund it.
+// Receipts by day, pickup number and amount, the newest first. Each leads to its order, to print it again or to refund it.
 
 import { parseTime } from "../../../web/core/format";
 import { anyEventOf, useLoaded } from "../../../web/core/live";
@@ -7,9 +7,11 @@ import { type Numbered, rowsOf } from "../../../web/core/rows";
 import { hasRole } from "../../../web/core/session";
 import { List, useRows } from "../../../web/parts/lists";
 import { Empty, Shown } from "../../../web/parts/shown";
+import { AmountInput, amountIn } from "./amount_input";
 import { businessDay, clockTime } from "./counting";
 import { FailedRefunds } from "./failed_refunds";
 import { inShop, money, setUp, timeZone } from "./in_shop";
+import { rangeName } from "./months";
 import { OrderPanel } from "./order_panel";
 import { Detail, Panes } from "./panes";
 import type { components } from "./schema";
@@ -20,9 +22,11 @@ type Row = components["schemas"]["receipt"] & Numbered;
 const asked = (name: string) => place.value.query.get(name) ?? "";
 
 const Entry = ({
-  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, receiptNumber, kind, amt },
+  row: { orderId, pickupNumber, lines, issuedAt, paymentMethod, receiptNumber, kind, amt, day },
+  showsDay,
 }: {
   row: Row;
+  showsDay: boolean;
 }) => (
   <button
     type="button"
@@ -34,6 +38,7 @@ const Entry = ({
     <span class="grows">
       <span class="one-line">{lines.map(({ productName }) => productName).join(", ")}</span>
       <small class="one-line">
+        {showsDay && day && `${rangeName({ from: day, to: day })} `}
         {clockTime(parseTime(issuedAt), timeZone())} · {say(paymentMethod)} · {say(kind, { number: receiptNumber })}
       </small>
     </span>
@@ -43,10 +48,14 @@ const Entry = ({
 
 function OfDay({ day }: { day: string }) {
   const pickup = asked("pickup");
-  const finder = Number(pickup) ? `findByDayAndPickupNumber?pickupNumber=${Number(pickup)}&` : "findByDay?";
-  const found = useRows<Row>(`/receipts/search/${finder}day=${encodeURIComponent(day)}`, {
-    after: anyEventOf("order"),
+  const amount = amountIn(asked("amount"));
+  const onAllDays = amount !== undefined && asked("days") === "all";
+  const filter = new URLSearchParams({
+    ...(!onAllDays && { day }),
+    ...(Number(pickup) > 0 && { pickupNumber: `${Number(pickup)}` }),
+    ...(amount !== undefined && { amt: `${amount}` }),
   });
+  const found = useRows<Row>(`/receipts?${filter}`, { after: anyEventOf("order") });
   return (
     <>
       <search class="receipt-search">
@@ -54,7 +63,8 @@ function OfDay({ day }: { day: string }) {
           {say("day")}
           <input
             type="date"
-            value={day}
+            value={onAllDays ? "" : day}
+            disabled={onAllDays}
             onChange={({ currentTarget: { value } }) => value && setQuery({ day: value })}
           />
         </label>
@@ -68,12 +78,27 @@ function OfDay({ day }: { day: string }) {
             onInput={({ currentTarget: { value } }) => setQuery({ pickup: value.replace(/\D/g, "") })}
           />
         </label>
+        <AmountInput
+          label={say("soughtAmount")}
+          typed={asked("amount")}
+          onType={typed => setQuery({ amount: typed })}
+        />
+        {amount !== undefined && (
+          <label class="row">
+            <input
+              type="checkbox"
+              checked={onAllDays}
+              onChange={() => setQuery({ days: onAllDays ? undefined : "all" })}
+            />
+            {say("onAllDays")}
+          </label>
+        )}
       </search>
-      <List of={found} empty={<Empty>{say(pickup ? "noSuchNumber" : "noReceipts")}</Empty>}>
+      <List of={found} empty={<Empty>{say(pickup || amount !== undefined ? "noSuchReceipt" : "noReceipts")}</Empty>}>
         <ul class="card entries">
           {found.rows.map(row => (
             <li key={row.id}>
-              <Entry row={row} />
+              <Entry row={row} showsDay={onAllDays} />
             </li>
           ))}
         </ul>

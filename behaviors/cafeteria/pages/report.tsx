@@ -1,18 +1,32 @@
-// What a month brought, live: a bar for each day, and the totals and best products of the month or of one day.
+// What a month or any range of days brought, live: a bar for each day or month, and the totals and best products of all or of one bar.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { number } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";
-import { href } from "../../../web/core/router";
+import { read } from "../../../web/core/node";
+import { go, href, place } from "../../../web/core/router";
 import type { PageProps } from "../../../web/pages";
 import { SaveCsv } from "../../../web/parts/act";
+import { type Field, Form, type Values } from "../../../web/parts/form";
 import { Shown } from "../../../web/parts/shown";
 import { type Column, Table } from "../../../web/parts/table";
 import { Facts } from "../../../web/parts/values";
 import { businessDay } from "./counting";
 import { currency, inShop, isCafe, money, setUp, timeZone } from "./in_shop";
 import { nameOf } from "./menu";
-import { dayName, daysOf, monthAfter, monthName, monthOf } from "./months";
+import {
+  type DayRange,
+  dayCount,
+  dayName,
+  daysIn,
+  isDay,
+  monthAfter,
+  monthName,
+  monthOf,
+  partIn,
+  rangeName,
+  rangeOf,
+} from "./months";
 import { say } from "./owner_texts";
 import type { components } from "./schema";
 import "./staff.css";
@@ -22,54 +36,84 @@ type Sum = components["schemas"]["dailySale"];
 
 const SUMS = "/dailySales/search";
 const BEST = 20;
+const DAY_BARS_MAX = 62;
+const NARROW_FIGURE_CHARS_MAX = 11;
+const DAYS_AT_ONCE = 200;
 
 const today = () => businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);
 
-const useSums = (query: string) =>
-  useLoaded<readonly Sum[]>(`${SUMS}/${query}`, {
-    after: { when: event => ["payment", "till"].includes(event.context) },
-  });
+const after = { when: ({ context }: { context: string }) => ["payment", "till"].includes(context) };
+
+const filterOf = ({ from, to }: DayRange) => new URLSearchParams({ "day[gte]": from, "day[lte]": to });
+
+const isIn = ({ from, to }: DayRange, day: string | null) => day !== null && from <= day && day <= to;
+
+async function readDays(path: string, signal: AbortSignal): Promise<readonly Sum[]> {
+  const days: Sum[] = [];
+  for (let page = 0; days.length === page * DAYS_AT_ONCE; ++page)
+    days.push(...(await read<Sum[]>(`${path}&sort=day&size=${DAYS_AT_ONCE}&page=${page}`, signal)));
+  return days;
+}
+
+interface Bar extends DayRange {
+  readonly name: string;
+  readonly label: string | number;
+}
+
+const dayBars = (range: DayRange): Bar[] =>
+  daysIn(range).map(day => ({ from: day, to: day, name: dayName(day), label: Number(day.slice(8)) }));
+
+/** From the first month with a sale to the last. */
+function monthBars(range: DayRange, days: readonly Sum[]): Bar[] {
+  const months = new Set(daysIn({ from: days[0]?.day ?? range.to, to: days.at(-1)?.day ?? range.to }).map(monthOf));
+  return [...months].map(month => ({ ...partIn(range, month), name: monthName(month), label: monthName(month) }));
+}
 
 function Totals({ days }: { days: readonly Sum[] }) {
   const sum = (of: keyof Sum) => days.reduce((all, day) => all + Number(day[of]), 0);
   const amounts = (["sumAmt", "refunds", "tax"] as const).map(name => [say(name), money(sum(name))] as const);
   const counts = (["orders", "qty", "cancels"] as const).map(name => [say(name), number(sum(name))] as const);
-  return <Facts class="totals" of={[...amounts, ...counts]} />;
+  const isLong = money(sum("sumAmt")).length > NARROW_FIGURE_CHARS_MAX;
+  return <Facts class={isLong ? "totals long" : "totals"} of={[...amounts, ...counts]} />;
 }
 
 interface ChartProps {
-  readonly month: string;
+  readonly range: DayRange;
   readonly days: readonly Sum[];
-  readonly chosen: string | undefined;
-  readonly onChoose: (day: string | undefined) => void;
+  readonly chosen: Bar | undefined;
+  readonly onChoose: (bar: Bar | undefined) => void;
 }
 
-function DayChart({ month, days, chosen, onChoose }: ChartProps) {
-  const most = Math.max(...days.map(({ sumAmt }) => sumAmt));
+function SalesChart({ range, days, chosen, onChoose }: ChartProps) {
+  const unit = dayCount(range) > DAY_BARS_MAX ? "Month" : "Day";
+  const all = unit === "Day" ? dayBars(range) : monthBars(range, days);
+  const amountOf = (bar: Bar) => days.reduce((sum, { day, sumAmt }) => sum + (isIn(bar, day) ? sumAmt : 0), 0);
+  const most = Math.max(...all.map(amountOf));
   const bars = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const bar = bars.current?.querySelector<HTMLElement>("[aria-current]");
     if (bar) bars.current?.scrollTo(bar.offsetLeft + 2 * bar.offsetWidth - bars.current.clientWidth, 0);
   }, []);
   return (
-    <section class="card" aria-label={say("byDay")}>
-      <small>{say("bestDay", { amt: money(most) })}</small>
-      <div class="day-bars" ref={bars}>
-        {daysOf(month).map((day, at) => {
-          const amount = days.find(sum => sum.day === day)?.sumAmt ?? 0;
-          const label = `${dayName(day)}: ${money(amount)}`;
+    <section class="card" aria-label={say(`by${unit}`)}>
+      <small>{say(`best${unit}`, { amt: money(most) })}</small>
+      <div class={unit === "Day" ? "day-bars" : "day-bars of-months"} ref={bars}>
+        {all.map(bar => {
+          const amount = amountOf(bar);
+          const label = `${bar.name}: ${money(amount)}`;
+          const isChosen = bar.from === chosen?.from;
           return (
             <button
-              key={day}
+              key={bar.from}
               type="button"
               title={label}
               aria-label={label}
-              aria-current={day === today() ? "date" : undefined}
-              aria-pressed={day === chosen}
-              onClick={() => onChoose(day === chosen ? undefined : day)}
+              aria-current={isIn(bar, today()) ? "date" : undefined}
+              aria-pressed={isChosen}
+              onClick={() => onChoose(isChosen ? undefined : bar)}
             >
               <span style={{ "--share": amount / Math.max(most, 1) }} />
-              {at + 1}
+              {bar.label}
             </button>
           );
         })}
@@ -78,8 +122,9 @@ function DayChart({ month, days, chosen, onChoose }: ChartProps) {
   );
 }
 
-function BestProducts({ query }: { query: string }) {
-  const [products, again] = useSums(`${query}&sort=sumAmt,desc&size=${BEST}`);
+function BestProducts({ range }: { range: DayRange }) {
+  const path = `${SUMS}/sumByProduct?${filterOf(range)}&sort=sumAmt,desc&size=${BEST}`;
+  const [products, again] = useLoaded<readonly Sum[]>(path, { after });
   const columns: readonly Column<Sum>[] = [
     { title: say("bestProducts"), cell: ({ productName }) => (isCafe() ? productName : nameOf(productName ?? "")) },
     { title: say("qty"), class: "number", cell: ({ qty }) => number(qty) },
@@ -97,34 +142,24 @@ function BestProducts({ query }: { query: string }) {
   );
 }
 
-function Month({ month }: { month: string }) {
-  const [day, choose] = useState<string>();
-  const [days, again] = useSums(`sumOfMonthByDay?yyyymm=${month}`);
+/** `name`: for the names of files. */
+function Period({ range, name }: { range: DayRange; name: string }) {
+  const [bar, choose] = useState<Bar>();
+  const filter = filterOf(range);
+  const [days, again] = useLoaded(`${SUMS}/sumByDay?${filter}`, { after, read: readDays });
   return (
     <Shown of={days} onRetry={again} empty={say("nothingSold")}>
       {all => (
         <>
-          <DayChart month={month} days={all} chosen={day} onChoose={choose} />
-          <h2>{day ? dayName(day) : say("wholeMonth")}</h2>
-          <Totals days={all.filter(sum => !day || sum.day === day)} />
-          <BestProducts query={day ? `sumOfDayByProduct?day=${day}` : `sumOfMonthByProduct?yyyymm=${month}`} />
+          <SalesChart range={range} days={all} chosen={bar} onChoose={choose} />
+          <h2>{!bar ? say("wholePeriod") : bar.from === bar.to ? dayName(bar.from) : rangeName(bar)}</h2>
+          <Totals days={all.filter(({ day }) => isIn(bar ?? range, day))} />
+          <BestProducts range={bar ?? range} />
           <h2>{say("files")}</h2>
           <p class="row">
-            <SaveCsv
-              path={`${SUMS}/sumOfMonthByDayAndProduct?yyyymm=${month}`}
-              name={`report-${month}`}
-              label={say("salesFile")}
-            />
-            <SaveCsv
-              path={`/receipts/search/findByYyyymm?yyyymm=${month}`}
-              name={`receipts-${month}`}
-              label={say("receiptsFile")}
-            />
-            <SaveCsv
-              path={`/closedDays/search/findByYyyymm?yyyymm=${month}`}
-              name={`days-${month}`}
-              label={say("closedDays")}
-            />
+            <SaveCsv path={`${SUMS}/sumByDayAndProduct?${filter}`} name={`report-${name}`} label={say("salesFile")} />
+            <SaveCsv path={`/receipts?${filter}`} name={`receipts-${name}`} label={say("receiptsFile")} />
+            <SaveCsv path={`/closedDays?${filter}`} name={`days-${name}`} label={say("closedDays")} />
           </p>
         </>
       )}
@@ -132,24 +167,46 @@ function Month({ month }: { month: string }) {
   );
 }
 
+function RangeForm({ from, to }: DayRange) {
+  const fields: readonly Field[] = [
+    { name: "from", label: say("firstDay"), kind: "date", required: true, value: from },
+    { name: "to", label: say("lastDay"), kind: "date", required: true, value: to },
+  ];
+  const show = async (days: Values) => go(`${place.value.path}?from=${days.from}&to=${days.to}`);
+  return (
+    <search class="day-range">
+      <Form fields={fields} send={say("showRange")} onSend={show} />
+    </search>
+  );
+}
+
+function askedRange(query: URLSearchParams): DayRange | undefined {
+  const [from, to] = [query.get("from") ?? "", query.get("to") ?? ""].filter(isDay).sort();
+  return from && to ? { from, to } : undefined;
+}
+
 export default inShop(({ rest }: PageProps) => {
   const month = /^[1-9]\d{3}(0[1-9]|1[0-2])$/.test(rest) ? rest : monthOf(today());
-  const [before, after] = [monthAfter(month, -1), monthAfter(month, 1)];
+  const asked = askedRange(place.value.query);
+  const range = asked ?? rangeOf(month);
+  const name = asked ? `${asked.from}-to-${asked.to}` : month;
+  const [earlier, later] = [monthAfter(monthOf(range.from), -1), monthAfter(monthOf(range.to), 1)];
   return (
     <div class="office">
       <div class="title-bar">
         <h1>
-          {say("reportOf", { month: monthName(month) })}{" "}
+          {asked ? say("reportOfRange", { range: rangeName(asked) }) : say("reportOf", { month: monthName(month) })}{" "}
           <small>{[currency(), timeZone()].filter(Boolean).join(" · ")}</small>
         </h1>
-        <a class="button" href={href(`report/${before}`)}>
-          ← {monthName(before)}
+        <a class="button" href={href(`report/${earlier}`)}>
+          ← {monthName(earlier)}
         </a>
-        <a class="button" href={href(`report/${after}`)}>
-          {monthName(after)} →
+        <a class="button" href={href(`report/${later}`)}>
+          {monthName(later)} →
         </a>
       </div>
-      <Month key={month} month={month} />
+      <RangeForm {...range} />
+      <Period key={name} range={range} name={name} />
     </div>
   );
 });

@@ -120,7 +120,9 @@ export const say = texts({
   Refund: ["Refund receipt {number}", "환불 영수증 {number}"],
   chooseReceipt: ["Choose a receipt to see its order.", "영수증을 선택하면 주문 내역이 표시됩니다."],
   noReceipts: ["This day has no receipts.", "이 영업일에는 영수증이 없습니다."],
-  noSuchNumber: ["No receipt of this day has this pickup number.", "이 영업일에는 해당 픽업 번호의 영수증이 없습니다."],
+  noSuchReceipt: ["No receipt matches this search.", "조건에 맞는 영수증이 없습니다."],
+  soughtAmount: ["Amount", "금액"],
+  onAllDays: ["On all days", "전체 기간에서 찾기"],
 
   barista: ["Barista", "바리스타"],
   minutes: ["{count} min", "{count}분"],

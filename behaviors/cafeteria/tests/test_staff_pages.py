@@ -184,3 +184,30 @@ def test_a_payment_by_qr_code_and_its_refund_that_fails(paying_node, sandbox, vi
     button(page, "Send it again").click()
     expect(page.get_by_text("The refund is complete.")).to_be_visible()
     expect(page.get_by_text("You still owe")).to_have_count(0)
+
+
+def test_the_owner_finds_an_order_and_reports_on_any_days(make_node, visit, check_accessibility):
+    node = open_cafe(make_node(SETTABLE_CLOCK))
+    later = NOON + datetime.timedelta(days=100)
+    place(node)
+    set_clock(node, later)
+    place(node)
+    assert node.post("/orders", json={"lines": [{"productId": 2, "qty": 1}], "amt": 5000, "paymentMethod": "Cash"}).ok
+    page = visit(node, "receipts", **TOUCH)
+    amounts = page.locator(".entry > b:last-child")
+    expect(amounts).to_have_text(["₩5,000", "₩14,000"])
+    page.get_by_label("Amount").fill("14,000")
+    expect(amounts).to_have_text(["₩14,000"])
+    page.get_by_label("On all days").check()
+    expect(amounts).to_have_text(["₩14,000", "₩14,000"])
+    check_accessibility(page)
+
+    report = visit(node, "report", beside=page)
+    report.get_by_label("First day").fill(f"{NOON:%F}")
+    for last, sales in ((later - datetime.timedelta(days=1), "₩14,000"), (later, "₩33,000")):
+        report.get_by_label("Last day").fill(f"{last:%F}")
+        button(report, "Show").click()
+        expect(figure(report, "Net sales")).to_have_text(sales)
+    report.get_by_role("region", name="Month by month").get_by_role("button").last.click()
+    expect(figure(report, "Net sales")).to_have_text("₩19,000")
+    check_accessibility(report)

@@ -1,30 +1,43 @@
 // A list of any length that scrolls: only the rows in view are drawn, and read from the node.
 
 import { signal } from "@preact/signals";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Collection, FieldType } from "../../core/declaration";
-import { number } from "../../core/format";
+import { exactTime, number, parseTime } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { asProblem, type Problem, read, withQuery } from "../../core/node";
-import { href, place, setQuery } from "../../core/router";
-import { type AnyRow, type Paged, rowsOf } from "../../core/rows";
+import { href, setQuery } from "../../core/router";
+import { type AnyRow, type Paged, positionOf, rowsOf } from "../../core/rows";
 import { Failure, Loading } from "../../parts/shown";
 import { Value } from "./fields";
 import { say } from "./texts";
 
-type ReadPage = (page: number, size: number, signal: AbortSignal) => Promise<unknown>;
+/** `position`: "cursor=…" or "page=3". */
+type ReadPage = (position: string, signal: AbortSignal) => Promise<unknown>;
+
+interface RowPage {
+  readonly rows: readonly AnyRow[];
+  readonly position: string;
+  readonly next: string | undefined;
+  readonly prev: string | undefined;
+}
 
 export const PAGE = 100;
 const PAGES_KEPT = 12;
 
-/** The rows as far as they are in view: a page is read when the reader scrolls to it, and forgotten far away from it. */
+/**
+ * The rows as far as they are in view: a page is read when the reader scrolls to it, and forgotten far away from it.
+ * It is read by its neighbour's cursor, and by its number only after a jump.
+ */
 export class RowPages {
   /** Undefined: not known yet. */
   readonly total = signal<number | undefined>(undefined);
+  /** False: `total` is only as far as the list was read. */
+  isCounted = true;
   readonly problem = signal<Problem | undefined>(undefined);
   /** Grows with each page that came. */
   readonly turn = signal(0);
-  private readonly pages = new Map<number, readonly AnyRow[]>();
+  private readonly pages = new Map<number, RowPage>();
   private readonly reading = new Map<number, AbortController>();
   private readonly outdated = new Set<number>(); // changed while they were read
   private wanted: readonly number[] = [];
@@ -32,7 +45,7 @@ export class RowPages {
   constructor(private readonly read: ReadPage) {}
 
   at(index: number): AnyRow | undefined {
-    return this.pages.get(Math.floor(index / PAGE))?.[index % PAGE];
+    return this.pages.get(Math.floor(index / PAGE))?.rows[index % PAGE];
   }
 
   /** These rows are in view. */
@@ -62,7 +75,8 @@ export class RowPages {
     const end = new AbortController();
     this.reading.set(page, end);
     try {
-      this.take(page, await this.read(page, PAGE, end.signal));
+      const position = this.positionFor(page);
+      this.take(page, position, await this.read(position, end.signal));
       this.problem.value = undefined;
     } catch (why) {
       if (!end.signal.aborted) this.fail(page, why);
@@ -80,31 +94,50 @@ export class RowPages {
       setTimeout(() => this.wanted.includes(page) && void this.load(page), problem.retryAfterMs ?? 1000);
   }
 
-  private take(page: number, answer: unknown): void {
+  private positionFor(page: number): string {
+    const known = this.pages.get(page - 1)?.next ?? this.pages.get(page)?.position ?? this.pages.get(page + 1)?.prev;
+    return (page > 0 && known) || `page=${page}`;
+  }
+
+  /** The pages behind this one do not join it any more. */
+  private renewAfter(page: number): void {
+    for (const other of [...this.pages.keys()])
+      if (other > page && !this.wanted.includes(other)) this.pages.delete(other);
+    if (this.wanted.includes(page + 1)) void this.load(page + 1);
+  }
+
+  private take(page: number, position: string, answer: unknown): void {
     const rows = rowsOf<AnyRow>(answer);
+    const next = positionOf(answer, "next");
+    const following = this.pages.get(page + 1);
     this.pages.delete(page); // the newest stands last
-    this.pages.set(page, rows);
+    this.pages.set(page, { rows, position, next, prev: positionOf(answer, "prev") });
     for (const other of [...this.pages.keys()].slice(0, -PAGES_KEPT)) this.pages.delete(other);
-    // A plain array does not say how many there are: one more page, until there is none.
-    const known = page * PAGE + rows.length;
-    const guessed = rows.length === PAGE ? Math.max(this.total.peek() ?? 0, known + PAGE) : known;
-    this.total.value = (answer as Partial<Paged>).page?.totalElements ?? guessed;
+    if (next && following?.position !== next && following?.prev !== position) this.renewAfter(page);
+    const known = rows.length > 0 ? page * PAGE + rows.length : Math.min(page * PAGE, this.total.peek() ?? 0);
+    const counted = (answer as Partial<Paged>).page?.totalElements;
+    const goesOn = Array.isArray(answer) ? rows.length === PAGE : next !== undefined;
+    const staysCounted = page > 0 && this.isCounted && known < (this.total.peek() ?? 0); // later pages may lack the total
+    this.isCounted = counted !== undefined || !goesOn || staysCounted;
+    this.total.value = goesOn
+      ? (counted ?? Math.max(this.total.peek() ?? 0, known))
+      : Math.min(known, counted ?? known);
     this.turn.value++;
   }
 }
 
 const ROW_PX = 36; // as data.css has it
 const AHEAD = 8; // rows that are drawn beyond what is seen
+const TOP = { first: 0, last: 40 };
 const LISTED_MOST = 400_000; // browsers draw no higher element
 const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
-const NEWEST_FIRST = "created,desc";
 
 const widths = {
   text: 11,
   phone: 9,
   number: 7,
   date: 8,
-  time: 9,
+  time: 15.5,
   choice: 10,
   yesNo: 5,
   money: 9,
@@ -115,8 +148,17 @@ const widths = {
 /** In rem: room for what is mostly in such a field, and for its name. */
 const widthOf = ({ kind, name }: FieldType) => Math.max(widths[kind], name.length * 0.62 + 2);
 
-function SortBy({ name, label, isNumber = false }: { name: string; label: string; isNumber?: boolean }) {
-  const sort = place.value.query.get("sort") ?? NEWEST_FIRST;
+function SortBy({
+  name,
+  label,
+  sort,
+  isNumber = false,
+}: {
+  name: string;
+  label: string;
+  sort: string;
+  isNumber?: boolean;
+}) {
   const [by, direction] = sort.split(",");
   const isThis = by === name;
   const next = isThis && direction === "asc" ? `${name},desc` : `${name},asc`;
@@ -133,13 +175,17 @@ function SortBy({ name, label, isNumber = false }: { name: string; label: string
   );
 }
 
+// "3 months ago" would not tell the rows of a range apart.
+const Cell = ({ field, value }: { field: FieldType; value: unknown }) =>
+  field.kind === "time" && value ? exactTime(parseTime(String(value))) : <Value field={field} value={value} />;
+
 function RowLine({ row, index, collection }: { row: AnyRow | undefined; index: number; collection: Collection }) {
   return (
     <tr aria-rowindex={index + 2}>
       <th scope="row">{row ? <a href={href(`console/data/${collection.name}/${row.id}`)}>{row.id}</a> : "…"}</th>
       {collection.fields.map(field => (
         <td key={field.name} class={field.kind === "number" ? "number" : ""}>
-          {row && <Value field={field} value={row[field.name]} />}
+          {row && <Cell field={field} value={row[field.name]} />}
         </td>
       ))}
     </tr>
@@ -150,24 +196,25 @@ interface Props {
   readonly collection: Collection;
   /** A collection or a finder with its arguments: "/orders", "/orders/search/findByPhoneNumber?phoneNumber=010…". */
   readonly path: string;
+  readonly sort: string;
   readonly empty: string;
 }
 
-export function RowList({ collection, path, empty }: Props) {
-  const sort = place.value.query.get("sort") ?? NEWEST_FIRST;
+export function RowList({ collection, path, sort, empty }: Props) {
   const listed = withQuery(path, `sort=${sort}`);
   const pages = useMemo(
-    () => new RowPages((page, size, signal) => read(`${listed}&page=${page}&size=${size}`, signal)),
+    () => new RowPages((position, signal) => read(`${listed}&size=${PAGE}&${position}`, signal)),
     [listed],
   );
   const box = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ first: 0, last: 40 });
+  const [view, setView] = useState(TOP);
   const [fresh, setFresh] = useState(0);
 
   useEffect(() => {
     const rests = setTimeout(() => pages.show(view.first, view.last), pages.turn.peek() === 0 ? 0 : SCROLL_RESTS_MS);
     return () => clearTimeout(rests);
   }, [pages, view.first, view.last]);
+  useLayoutEffect(() => setView(TOP), [pages]);
   useEffect(() => () => pages.end(), [pages]);
 
   const look = () => {
@@ -195,15 +242,19 @@ export function RowList({ collection, path, empty }: Props) {
   void pages.turn.value; // drawn again with each page
   const total = pages.total.value;
   const problem = pages.problem.value;
-  if (total === undefined) return problem ? <Failure problem={problem} onRetry={() => pages.refresh()} /> : <Loading />;
   if (total === 0) return <p class="empty">{empty}</p>;
-  const count = Math.min(total, LISTED_MOST);
+  // The headings stay while another order is read or refused: one of them has the focus.
+  const count = Math.min(total ?? 0, LISTED_MOST);
   const [first, last] = [Math.min(view.first, count), Math.min(view.last, count)];
   const width = 7 + collection.fields.reduce((sum, field) => sum + widthOf(field), 0);
   return (
     <>
       <p class="row list-state">
-        {total === 1 ? say("oneRow") : say("rows", { count: number(total) })}
+        <span>
+          {total === 1
+            ? say("oneRow")
+            : total && say(pages.isCounted ? "rows" : "rowsAtLeast", { count: number(total) })}
+        </span>
         {fresh > 0 && (
           <button type="button" onClick={toTop}>
             {say("fresh", { count: number(fresh) })}
@@ -213,7 +264,7 @@ export function RowList({ collection, path, empty }: Props) {
       {problem && <Failure problem={problem} onRetry={() => pages.refresh()} />}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls by the keyboard */}
       <section class="rows" ref={box} onScroll={look} tabIndex={0} aria-label={say("list", { name: collection.name })}>
-        <table aria-rowcount={total + 1} style={{ width: `${width}rem` }}>
+        <table aria-rowcount={pages.isCounted && total ? total + 1 : -1} style={{ width: `${width}rem` }}>
           <colgroup>
             <col style={{ width: "7rem" }} />
             {collection.fields.map(field => (
@@ -222,14 +273,14 @@ export function RowList({ collection, path, empty }: Props) {
           </colgroup>
           <thead>
             <tr aria-rowindex={1}>
-              <SortBy name="id" label={say("number")} />
+              <SortBy sort={sort} name="id" label={say("number")} />
               {collection.fields.map(({ name, kind, parts }) =>
                 parts ? (
                   <th key={name} scope="col">
                     {name}
                   </th>
                 ) : (
-                  <SortBy key={name} name={name} label={name} isNumber={kind === "number"} />
+                  <SortBy key={name} sort={sort} name={name} label={name} isNumber={kind === "number"} />
                 ),
               )}
             </tr>
@@ -243,7 +294,8 @@ export function RowList({ collection, path, empty }: Props) {
           </tbody>
         </table>
       </section>
-      {total > count && <p class="empty">{say("most", { count: number(count) })}</p>}
+      {total === undefined && !problem && <Loading />}
+      {(total ?? 0) > count && <p class="empty">{say("most", { count: number(count) })}</p>}
     </>
   );
 }

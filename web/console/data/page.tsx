@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Collection, Declaration } from "../../core/declaration";
 import { number } from "../../core/format";
 import { useLoaded } from "../../core/live";
+import { withQuery } from "../../core/node";
 import { go, href, place } from "../../core/router";
 import type { Paged } from "../../core/rows";
 import type { PageProps } from "../../pages";
@@ -14,6 +15,7 @@ import { Empty, Failure, Loading } from "../../parts/shown";
 import type { Info } from "../answers";
 import { say as title } from "../texts";
 import { inputOf } from "./fields";
+import { activeFilters, Filters, sortOf } from "./filters";
 import { RowList } from "./list";
 import { NewRow, RowPage } from "./row";
 import { say } from "./texts";
@@ -99,8 +101,11 @@ function Collections({ collections }: Declaration) {
 }
 
 function Listing({ collection }: { collection: Collection }) {
-  const isSearched = place.value.query.has("finder");
-  const path = listedPath(collection, place.value.query);
+  const { query } = place.value;
+  const filters = activeFilters(collection, query).map(({ parameter, value }) => [parameter, value]);
+  const isSearched = query.has("finder") || filters.length > 0;
+  const unfiltered = listedPath(collection, query);
+  const path = filters.length > 0 ? withQuery(unfiltered, `${new URLSearchParams(filters)}`) : unfiltered;
   const empty = say(isSearched ? "notFound" : canCreate(collection) ? "emptyCan" : "empty");
   return (
     <>
@@ -110,10 +115,14 @@ function Listing({ collection }: { collection: Collection }) {
             {say("create", { name: collection.singular })}
           </a>
         )}
-        <Finders key={place.value.query.get("finder")} collection={collection} />
-        <SaveCsv path={path} name={collection.name} />
+        <Finders key={query.get("finder")} collection={collection} />
+        <SaveCsv
+          path={query.has("sort") ? withQuery(path, `sort=${query.get("sort")}`) : path}
+          name={collection.name}
+        />
       </div>
-      <RowList collection={collection} path={path} empty={empty} />
+      <Filters collection={collection} />
+      <RowList collection={collection} sort={sortOf(collection, query)} path={path} empty={empty} />
     </>
   );
 }
