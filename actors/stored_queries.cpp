@@ -4,12 +4,14 @@
 #include <optional>
 #include <vector>
 
+#include "core/virtual_view.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/queries.hpp"
 
 namespace crema::actors {
 
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
+  if (const auto view = virtual_view::of(system_, from)) return view->select(get(view->source(), id));
   return query([&](const auto& now) {
     if (auto why = derived_.refusal(now, resource_of(system_, from).id)) throw query_refused(std::move(*why));
     return storage::read_row(now, *resource_of(system_, from).row, resource_of(system_, from).id, id);
@@ -17,6 +19,7 @@ std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t
 }
 
 result<page> stored_queries::list(collection_ref from, const page_request& request) const {
+  if (const auto view = virtual_view::of(system_, from)) return view->select(list(view->source(), view->in_source(request)));
   return query([&](const auto& now) -> result<page> {
     if (auto why = derived_.refusal(now, resource_of(system_, from).id)) return std::move(*why);
     const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
@@ -26,6 +29,8 @@ result<page> stored_queries::list(collection_ref from, const page_request& reque
 
 result<page> stored_queries::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
+  if (const auto view = virtual_view::of(system_, from))
+    return view->select(find(view->source(), view->in_source(finder), arguments, view->in_source(request)));
   return query([&](const auto& now) -> result<page> {
     const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
     if (auto why = unfinished(finder)) return std::move(*why);

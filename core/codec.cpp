@@ -317,9 +317,7 @@ value decode_value(wire::reader& in, const type_catalog& types) {
   const auto fields = in.bytes();
   const auto known = types.by_stored_name.find(name);
   if (known == types.by_stored_name.end()) throw decode_error("nobody knows the type '" + std::string(name) + "'");
-  const auto& type = *known->second;
-  if (types.convert_fields) return decode_fields(type, static_cast<std::uint16_t>(version), types.convert_fields(type, fields));
-  return decode_fields(type, static_cast<std::uint16_t>(version), fields);
+  return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields);
 }
 
 std::string ordered_key(const scalar& s) {

@@ -15,6 +15,7 @@
 #include "core/nested.hpp"
 #include "core/permissions.hpp"
 #include "core/schema.hpp"
+#include "core/virtual_view.hpp"
 
 namespace crema {
 
@@ -545,6 +546,7 @@ void system_declaration::check() const {
   for (const auto& c : contexts)
     for (const auto& a : c.asks) handled(a.command, "which '" + c.name + "' asks for");
   for (const auto& p : policies) handled(p.command, "told whenever '" + std::string(p.event->name) + "'");
+  virtual_view::check_all(*this);
   check_books(*this);
   check_services(*this);
   for (const auto& s : sweeps)

@@ -12,6 +12,7 @@
 #include "base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/implicit_entry.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/sweep_cursor.hpp"
 
@@ -134,7 +135,7 @@ class sweeper : public base_actor {
     if (finder->up_to)
       prefix = storage::index_prefix(resource, which, {arguments.begin(), arguments.end() - 1}) + storage::present_mark(arguments.back());
 
-    const auto at = now.open(storage::table::index);
+    const auto at = storage::open_index(now, resource, *finder, arguments);
     for (bool there = at->seek(prefix + sweep.sweep_cursor->substr(storage::sweep_hash_bytes)); there && at->key() < end;
          there = at->next()) {
       const bool is_full = r.messages.size() == shared_.settings.sweep_page_size;

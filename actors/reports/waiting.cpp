@@ -309,7 +309,7 @@ std::optional<std::string> why_given_up(const services& shared, std::uint64_t id
   if (letter.was == storage::letter_kind::ask) return "it is an ask, whose asker was answered and whose chain was undone.";
   if (!letter.idempotency) return "it is a request without an Idempotency-Key, so nobody knows whether its caller has asked again.";
   const auto now = shared.store.read();
-  if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id, letter.at))
+  if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id))
     return "its Idempotency-Key is older than runtime.idempotencyHours, so nobody knows whether its caller has asked again.";
   if (has_lost_its_key(shared, letter)) return "its caller has asked again under its Idempotency-Key, in another shard.";
   try {

@@ -21,7 +21,6 @@
 #include "storage/lmdb/page_check.hpp"
 #include "storage/logged/log_loss.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/maintenance/previous_format.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"

@@ -258,6 +258,7 @@ system_declaration cafeteria() {
       .lets_own(anonymous_role, &mypage::guest_digest, {"read"});
 
   s.view<orderinfo>("customercenter", "orderinfo", "orderinfos")
+      .selects_from("drink")
       .takes<drink_ordered, receipted, made, drink_canceled, put_back, handed_over, drink_amended>()
       .finder("findByOrderId", &orderinfo::order_id)
       .lets_own("customer", &orderinfo::phone_number, {"read"})

@@ -17,6 +17,7 @@ def processor_s(pid):
 
 def device_bytes():
     """Written to all disks. Of whole disks only: what goes to a part of one would count twice."""
+    os.sync()  # log files would else be written during a later round
     with open("/proc/diskstats", encoding="ascii") as stats:
         return sum(int(line.split()[9]) * SECTOR for line in stats if DISK.match(line))
 

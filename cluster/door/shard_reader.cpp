@@ -16,6 +16,7 @@
 #include "base/telemetry/log.hpp"
 #include "core/codec.hpp"
 #include "core/row_order.hpp"
+#include "core/virtual_view.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/directory/durable_file.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -529,6 +530,11 @@ std::string shard_reader::row_question(collection_ref from, std::uint64_t id) co
 }
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
+  if (const auto view = virtual_view::of(parts_.replica.system, from))
+    return fetch(view->source(), id, [view, done = std::move(done)](result<std::optional<stored_row>> found) {
+      if (found) *found = view->select(std::move(*found));
+      done(std::move(found));
+    });
   const auto& type = *resource_of(parts_.replica.system, from).row;
   calls_->call(row_question(from, id), [&type, id, done = std::move(done)](const result<std::string>& answer) {
     done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) { return row_in(bytes, type, id); }));
@@ -536,10 +542,18 @@ void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done
 }
 
 std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {
+  if (const auto view = virtual_view::of(parts_.replica.system, from)) return view->select(get(view->source(), id));
   return row_in(calls_->call(row_question(from, id)), *resource_of(parts_.replica.system, from).row, id);
 }
 
 result<page> shard_reader::ask_for(const page_query& wanted) const try {
+  if (const auto view = virtual_view::of(parts_.replica.system, wanted.from)) {
+    auto of_source = wanted;
+    of_source.from = view->source();
+    of_source.request = view->in_source(wanted.request);
+    if (wanted.finder != nullptr) of_source.finder = &view->in_source(*wanted.finder);
+    return view->select(ask_for(of_source));
+  }
   auto asked = encode(question::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
   const auto answer = calls_->call(std::move(asked));

@@ -289,7 +289,8 @@ struct view_declaration {
   std::uint16_t context = 0;  ///< whose projector builds it
   resource_declaration resource;
   std::vector<projection_declaration> projections;
-  std::uint32_t version = 1;  ///< of the projections' logic: see view_builder::version
+  std::uint32_t version = 1;              ///< of the projections' logic: see view_builder::version
+  std::optional<std::uint16_t> source{};  ///< set: it stores no rows, and reads those of this context (view_builder::selects_from)
 
   const projection_declaration* projection_of(const record_type& event) const noexcept;
 };

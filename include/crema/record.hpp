@@ -537,8 +537,6 @@ class value {
 struct type_catalog {
   std::unordered_map<std::string_view, const record_type*> by_stored_name;
   std::vector<stored_id> contexts{};  ///< by index
-  /// Set for data in the previous format: rewrites a record's fields into the present one.
-  std::function<std::string(const record_type&, std::string_view fields)> convert_fields{};
 };
 
 /// Fields of an aggregate as a caller has read them and sends them back, though the command cannot change them. They have to be so still.

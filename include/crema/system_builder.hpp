@@ -359,6 +359,12 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
     self().version = of_logic;
     return *this;
   }
+  /// For a view whose rows only repeat fields of that context's aggregates, under their numbers. The node then stores no rows for it, and
+  /// reads the aggregates'. The context must have each of its fields and finders. Copies elsewhere still use the projections.
+  view_builder& selects_from(std::string_view context) {
+    self().source = system_->context_named(context).index;
+    return *this;
+  }
   resource_declaration& resource() { return self().resource; }
 
  private:

@@ -23,9 +23,9 @@ constexpr char zstd = 1;
 
 // A read of one record unpacks its whole block.
 constexpr std::size_t full_bytes = 32U << 10U;
-constexpr std::size_t packed_from_bytes = 1U << 10U;  // what is smaller hardly shrinks
+constexpr std::size_t packed_from_bytes = 512;  // also a single chain: its records share ids, trace context and most fields
 constexpr std::size_t unpacked_bytes_max = 1U << 30U;
-constexpr int records_level = -4;  // no entropy coding: half the time to write and to read
+constexpr int records_level = -1;  // the best without entropy coding of literals; faster ones pass over many repeated ids
 
 [[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
   throw storage_error(storage_errc::corrupt, "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why +

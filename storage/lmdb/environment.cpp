@@ -224,10 +224,6 @@ void environment::open_tables(MDB_txn* reader) {
     const std::string name(name_of(static_cast<table>(i)));
     MDB_stat stat{};
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
-    if (rc != 0 && note_of(reader, "deferred"))  // until format 7 it was in the place of `applied`
-      refuse_format("The data in " + directory_.string() +
-                    with_program_name(" has format 7 or an older one; use the crema that wrote it, or begin anew in another "
-                                      "--data directory."));
     if (rc != 0) refuse_torn("its table '" + name + "' is not there");
     check(mdb_stat(reader, tables_[i], &stat), "open the tables");
     entries += stat.ms_entries;

@@ -350,8 +350,7 @@ class segmented_log final : public write_ahead_log {
 
   // Into packed_. False: it would not become shorter.
   bool compress(std::string_view bytes) {
-    // Faster than the disk takes what it saves, and not much larger than what better levels make of a few kilobytes.
-    constexpr int level = -3;
+    constexpr int level = -1;  // hardly slower than those below it, and as small as the one above
     packed_.resize(ZSTD_compressBound(bytes.size()));
     const auto n = ZSTD_compressCCtx(zstd_.get(), packed_.data(), packed_.size(), bytes.data(), bytes.size(), level);
     if (ZSTD_isError(n) != 0 || n >= bytes.size()) return false;

@@ -43,13 +43,13 @@ struct log_entry {
 };
 
 struct log_options {
-  std::uint64_t segment_bytes = 16ULL << 20U;     ///< an entry that is longer gets a segment of its own
-  std::uint64_t reserve_bytes = 0;                ///< a new segment leaves so much free on the disk
-  std::uint64_t kept_bytes = 0;                   ///< of segments that nobody needs any more, at the most
-  std::uint64_t kept_leave_bytes = 0;             ///< they go where the disk has less free than this
-  std::size_t compress_from_bytes = 128U << 10U;  ///< commits grow so large where the disk is slower than the processor; ~0: never
-  bool read_only = false;                         ///< nothing is made or written
-  bool ahead = true;                              ///< the next segment is made ready by a thread of its own; false: when it is needed
+  std::uint64_t segment_bytes = 16ULL << 20U;   ///< an entry that is longer gets a segment of its own
+  std::uint64_t reserve_bytes = 0;              ///< a new segment leaves so much free on the disk
+  std::uint64_t kept_bytes = 0;                 ///< of segments that nobody needs any more, at the most
+  std::uint64_t kept_leave_bytes = 0;           ///< they go where the disk has less free than this
+  std::size_t compress_from_bytes = 4U << 10U;  ///< a disk writes whole pages, so less would gain little; ~0: never
+  bool read_only = false;                       ///< nothing is made or written
+  bool ahead = true;                            ///< the next segment is made ready by a thread of its own; false: when it is needed
 };
 
 struct log_usage {

@@ -15,7 +15,6 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/maintenance/previous_format.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
@@ -452,7 +451,7 @@ class conversion {
       spellings_.respell(r);
       if (forgets_ != nullptr) forgets_->erase(r);  // before it is placed: a pseudonym has another lane
       // A stored body may have personal data in fields that were removed since. Encoding it again drops them.
-      const bool changed = keep_notification_ids(r, histories_[shard]) || forgets_ != nullptr || old_types_.convert_fields;
+      const bool changed = keep_notification_ids(r, histories_[shard]) || forgets_ != nullptr;
       take(std::move(r), changed ? std::nullopt : std::optional(body), shard);
     });
   }
@@ -478,7 +477,7 @@ class conversion {
       all.push_back("the request of the call with the key " + key + ", which names a forgotten person: its result will be unknown");
     if (!change_.moves()) return;
     for (const auto& v : system_.views)
-      if (highest_number(from_, view_number_key(old_types_.convert_fields ? static_cast<stored_id>(v.index) : v.resource.id.id)) > 0)
+      if (highest_number(from_, view_number_key(v.resource.id.id)) > 0)
         all.push_back("the numbers of the rows of /" + v.resource.collection);
     if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
     if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");

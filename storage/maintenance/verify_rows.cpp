@@ -136,7 +136,7 @@ class aggregates_check final : public rows_check {
     const auto stored = in_.now.get(table::idempotency, as_bytes(r.idempotency->key));
     const auto of = "The idempotency key of " + place_of(r);
     if (!stored) {
-      if (!key_may_be_forgotten(in_.now, r.sequence, r.at)) in_.fault(of + " is missing.");
+      if (!key_may_be_forgotten(in_.now, r.sequence)) in_.fault(of + " is missing.");
       return;
     }
     try {

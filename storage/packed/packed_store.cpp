@@ -18,6 +18,8 @@ constexpr std::size_t number_bytes = 8;
 constexpr std::size_t shared_max = 255;
 // The low bits of the length in a shape of its own, and of a shape's flags.
 constexpr unsigned ends_in_number = 1, has_value = 2, value_is_number = 4, flag_bits = 3;
+// The head of a run is one byte: a distance that no shape has.
+constexpr std::size_t run_length_max = 64 - entry_writer::shapes_kept;
 
 // Eight at a time: neighbours share most of a key.
 std::size_t bytes_shared(std::string_view a, std::string_view b) noexcept {
@@ -54,6 +56,13 @@ std::uint64_t apart(std::uint64_t before, std::uint64_t difference) noexcept {
   return before + static_cast<std::uint64_t>(wire::unzigzag(difference));
 }
 
+std::uint64_t last_number(std::string_view key) noexcept { return number_in({key.end() - number_bytes, key.end()}); }
+
+bool differ_only_in_number(std::string_view before, std::string_view key) noexcept {
+  return key.size() == before.size() && key.size() >= number_bytes && is_short(last_number(key)) &&
+         before.starts_with(key.substr(0, key.size() - number_bytes));
+}
+
 // Steps through an encoded block; makes each key from the one before it.
 class entry_walk {
  public:
@@ -63,11 +72,21 @@ class entry_walk {
   bool next() {
     if (left_ == 0) return false;
     --left_;
-    const auto& how = read_shape();
+    if (run_left_ > 0) return next_in_run();
+    const auto head = in_.varint();
+    if ((head & 1U) != 0 && head >> 1U >= entry_writer::shapes_kept) {
+      run_left_ = (head >> 1U) - entry_writer::shapes_kept + 1;
+      if (size_ < number_bytes || run_left_ > left_ + 1) throw decode_error("a run of entries follows no number, or is too long");
+      number_ = last_number(key());
+      value_ = {};
+      continues_ = true;
+      return next_in_run();
+    }
+    const auto& how = read_shape(head);
     const bool number = (how.flags & ends_in_number) != 0;
     if (how.shared > size_ || how.shared + how.rest.size() + (number ? number_bytes : 0) > max_key_bytes)
       throw decode_error("a block of entries has a key that cannot be");
-    continues_ = how.flags == ends_in_number && how.rest.empty() && how.shared + number_bytes == size_;
+    continues_ = false;
     size_ = how.shared;
     for (const char c : how.rest) key_[size_++] = c;  // a few
     if (number) {
@@ -93,12 +112,16 @@ class entry_walk {
     unsigned flags;
   };
 
-  const shape& read_shape() {
-    const auto head = in_.varint();
+  bool next_in_run() {
+    --run_left_;
+    write_number(number_ += in_.varint(), key_ + size_ - number_bytes);
+    return true;
+  }
+  const shape& read_shape(std::uint64_t head) {
     auto& here = shapes_[read_ % entry_writer::shapes_kept];
     if ((head & 1U) != 0) {
       const auto back = head >> 1U;
-      if (back == 0 || back >= entry_writer::shapes_kept || back > read_) throw decode_error("an entry is like one that is not there");
+      if (back == 0 || back > read_) throw decode_error("an entry is like one that is not there");
       here = shapes_[(read_ - back) % entry_writer::shapes_kept];
     } else {
       const auto length = in_.varint();
@@ -116,7 +139,7 @@ class entry_walk {
   }
 
   wire::reader in_;
-  std::uint64_t left_;
+  std::uint64_t left_, run_left_ = 0;
   std::array<shape, entry_writer::shapes_kept> shapes_;  // a ring of the last ones
   std::size_t read_ = 0;
   std::uint64_t number_ = 0;  // the last one
@@ -462,9 +485,14 @@ bool entry_block::erase(std::string_view key) {
 bool entry_writer::add(std::string_view key, std::string_view value, std::size_t bytes_max, bool continues) {
   const auto end = body_.size();
   const auto number_before = number_;
-  if (continues) {
-    put_shape(key.size() - number_bytes, {}, ends_in_number);
-    put_number(number_in({key.end() - number_bytes, key.end()}));
+  const bool is_in_run = continues || (value.empty() && differ_only_in_number(before_, key));
+  if (is_in_run) {
+    if (run_length_ == 0) {
+      run_head_ = end;
+      body_.byte(0);
+    }
+    number_ = last_number(key);
+    body_.varint(number_ - last_number(before_));
   } else {
     put_entry(key, value);
   }
@@ -473,13 +501,18 @@ bool entry_writer::add(std::string_view key, std::string_view value, std::size_t
     number_ = number_before;
     return false;
   }
+  if (is_in_run)
+    body_.data()[run_head_] = static_cast<char>((shapes_kept + run_length_++) << 1U | 1U);
+  else
+    ++shape_count_;
+  if (!is_in_run || run_length_ == run_length_max) run_length_ = 0;
   before_ = key;
   ++count_;
   return true;
 }
 
 void entry_writer::put_entry(std::string_view key, std::string_view value) {
-  const auto number = key.size() >= number_bytes ? number_in(key.substr(key.size() - number_bytes)) : not_short;
+  const auto number = key.size() >= number_bytes ? last_number(key) : not_short;
   const auto number_value = value.size() == number_bytes ? number_in(value) : not_short;
   const auto head = is_short(number) ? key.substr(0, key.size() - number_bytes) : key;
   const auto shared = bytes_shared(before_, head);
@@ -499,11 +532,11 @@ void entry_writer::put_number(std::uint64_t n) {
 
 // Where entries repeat themselves, they do at one distance: that of before is tried first.
 void entry_writer::put_shape(std::size_t shared, std::string_view rest, unsigned flags) {
-  auto& here = shapes_[count_ % shapes_kept];
-  const auto kept = std::min(count_, shapes_kept - 1);
+  auto& here = shapes_[shape_count_ % shapes_kept];
+  const auto kept = std::min(shape_count_, shapes_kept - 1);
   for (std::size_t tried = 0, back = distance_; tried <= kept; back = ++tried) {
     if (back == 0 || back > kept) continue;
-    const auto& earlier = shapes_[(count_ - back) % shapes_kept];
+    const auto& earlier = shapes_[(shape_count_ - back) % shapes_kept];
     if (earlier.shared != shared || earlier.flags != flags || earlier.length != rest.size()) continue;
     if (!rest.empty() && std::memcmp(body_.data() + earlier.at, rest.data(), rest.size()) != 0) continue;
     here = earlier;

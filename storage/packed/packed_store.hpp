@@ -26,6 +26,7 @@ namespace crema::storage {
 ///
 /// Neighbours resemble each other: a key is written as what it does not share with the one before it, numbers as differences, and an
 /// entry that is like one before it, apart from numbers, says so in one byte. An index entry of 40 bytes becomes one of five.
+/// The rows of one value are a run, which has only the differences of their numbers.
 ///
 /// This class reads or changes a block as a whole. Views of keys and values die with the next load, put or clear.
 class entry_block {
@@ -87,8 +88,11 @@ class entry_writer {
   wire::writer body_;
   std::string_view before_;
   std::size_t count_ = 0;
-  std::uint64_t number_ = 0;  // the last one
-  std::size_t distance_ = 0;  // at which a shape was found last
+  std::size_t shape_count_ = 0;  // entries outside of runs
+  std::size_t run_length_ = 0;   // of the run that can take the next entry; 0: there is none
+  std::size_t run_head_ = 0;     // its place in the body
+  std::uint64_t number_ = 0;     // the last one
+  std::size_t distance_ = 0;     // at which a shape was found last
   std::array<shape, shapes_kept> shapes_;
 };
 

@@ -101,8 +101,6 @@ std::optional<access_path> access_path::of_index(const snapshot& s, const resour
   return path;
 }
 
-table access_path::where() const noexcept { return finder != nullptr ? table::index : table_of(resource->id); }
-
 std::string access_path::prefix() const {
   return finder != nullptr ? prefix_of_values(*this, ranges.front().leading) : collection_prefix(resource->id);
 }

@@ -41,7 +41,6 @@ struct access_path {
   static std::optional<access_path> of_index(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                                              const std::vector<row_condition>& conditions);
 
-  table where() const noexcept;
   /// What the keys of the first range begin with, and those among them that have this value of `ordered_by`.
   std::string prefix() const;
   std::string prefix(const scalar& next) const;

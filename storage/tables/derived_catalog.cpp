@@ -42,6 +42,7 @@ derived_catalog::derived_catalog(const system_declaration& system) {
   for (const auto& c : system.contexts)
     if (c.resource) add_finders({}, {{}, c.index, &*c.resource});
   for (const auto& v : system.views) {
+    if (v.source) continue;
     const entry e{{}, v.context, &v.resource, &v};
     const auto description = definition_of(v);
     add({v.resource.id}, v.resource.collection, description, e);

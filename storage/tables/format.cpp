@@ -17,11 +17,11 @@ namespace crema::storage {
 namespace {
 
 void check_version(const snapshot& s) {
+  if (!s.get(table::meta, "format")) refuse_format("there is no crema data here; give the right directory with --data");
   const auto version = read_number(s, table::meta, "format").value_or(0);
   if (version == format_version) return;
   refuse_format("this data has format " + std::to_string(version) + ", this crema reads format " + std::to_string(format_version) +
-                (version + 1 == format_version ? with_program_name("; convert it with 'crema restore' into a new --data directory")
-                                               : "; use the crema that wrote it, or begin anew in another --data directory"));
+                "; use the crema that wrote it, or begin anew in another --data directory");
 }
 
 // Key and values. FROZEN.
@@ -31,6 +31,14 @@ void refuse_unfinished_restore(const snapshot& s) {
   if (being_made(s) == making::restored)
     refuse_format(
         with_program_name("this data was being restored, and that was not finished; run 'crema restore' again, into a new directory"));
+}
+
+void check_origin(const snapshot& s, const system_declaration& system) {
+  const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
+  if (written_by != system.name)
+    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name +
+                  "'; name that system, or choose another --data directory");
+  refuse_unfinished_restore(s);
 }
 
 void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
@@ -142,18 +150,16 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
 }
 
 void check_format(const snapshot& s, const system_declaration& system) {
-  if (!s.get(table::meta, "format")) refuse_format("there is no crema data here; give the right directory with --data");
   check_version(s);
   check_origin(s, system);
   check_schema(s, system);
 }
 
-void check_origin(const snapshot& s, const system_declaration& system) {
-  const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
-  if (written_by != system.name)
-    refuse_format("this data belongs to the system '" + written_by + "', not '" + system.name +
-                  "'; name that system, or choose another --data directory");
-  refuse_unfinished_restore(s);
+type_catalog catalog_of_source(const snapshot& s, const system_declaration& system) {
+  check_version(s);
+  check_origin(s, system);
+  check_schema_to_restore(s, system);
+  return system.catalog();
 }
 
 std::uint16_t partitions_of(const store& s) {

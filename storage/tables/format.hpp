@@ -12,7 +12,7 @@
 
 namespace crema::storage {
 
-inline constexpr std::uint64_t format_version = 9;
+inline constexpr std::uint64_t format_version = 10;
 
 /// What takes several commits to make. Noted by the first of them and forgotten by the last, so that half of it is never taken for whole.
 enum class making : std::uint8_t { restored, views };
@@ -31,8 +31,8 @@ void prepare_to_restore(store& s, const system_declaration& system, std::uint16_
 
 /// As `prepare` for an existing directory, without changing it. Views may be being made.
 void check_format(const snapshot& s, const system_declaration& system);
-/// A part of that: the data are of this system, and are not half restored.
-void check_origin(const snapshot& s, const system_declaration& system);
+/// The same for the source of a restore, of which only the journal is read. Returns what decodes it.
+type_catalog catalog_of_source(const snapshot& s, const system_declaration& system);
 
 /// Which of how many shards these data are.
 shard_place read_shard_place(const snapshot& s);

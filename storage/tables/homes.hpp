@@ -53,8 +53,6 @@ class homes {
   /// Once all shards have their notes: gives each the list of all. FROZEN: docs/formats/tables.md.
   static void write_list(std::span<store* const> shards, const system_declaration& system);
 
-  /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
-  void note_highest_old(const snapshot& now) const;
   /// The old numbers and keys of all shards. Empty: there are none. Throws storage_error (format) if the list is missing.
   static std::string list_old(const snapshot& now, const system_declaration& system);
   /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
@@ -63,6 +61,8 @@ class homes {
   bool has_learnt() const noexcept { return has_learnt_; }
 
  private:
+  /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
+  void note_highest_old(const snapshot& now) const;
   std::uint64_t allocated_before(std::uint16_t context) const;
 
   const states state_of_;

@@ -5,6 +5,7 @@
 
 #include "base/text/text.hpp"
 #include "core/codec.hpp"
+#include "storage/tables/implicit_entry.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -251,17 +252,12 @@ std::vector<std::string> index_keys(const resource_declaration& resource, std::u
       std::ranges::move(inner_index_keys(resource, i, id, row), std::back_inserter(keys));
       continue;
     }
-    if (!has_index_key(resource, i, row)) continue;
+    if (!has_index_key(resource, i, row) || has_implicit_entry(resource.finders[i], id, row)) continue;
     wire::writer key;
     put_index_key(key, resource, i, id, row);
     keys.push_back(key.str());
   }
   return keys;
-}
-
-bool index_key_in_sequence(std::string_view key) {
-  if (key.size() < 18 || key[0] != index_by_number || key[1] != index_present) return false;
-  return key.substr(2, 8) == ordered_key(static_cast<std::int64_t>(tail_number(key)));
 }
 
 std::string unique_key(stored_id context, std::string_view key) {
@@ -292,10 +288,8 @@ std::string books_key() { return "books"; }
 std::string record_ages_key() { return "ages"; }
 std::string stopped_key(const context_declaration& context) { return "stopped:" + context.stored_name; }
 std::string forgotten_key() { return "idempotency/forgottenUpTo"; }
-bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp at) {
-  constexpr std::string_view forgotten_before = "idempotency/forgotten";  // until 2026: a time in ms
-  return sequence <= read_number(s, table::meta, forgotten_key()).value_or(0) ||
-         at.ms < static_cast<std::int64_t>(read_number(s, table::meta, forgotten_before).value_or(0));
+bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence) {
+  return sequence <= read_number(s, table::meta, forgotten_key()).value_or(0);
 }
 
 std::string after_prefix(std::string prefix) {
@@ -385,7 +379,7 @@ void derive_index(commit_item& item, const resource_declaration& resource, std::
     }
     for (const bool erases : {true, false}) {
       const auto& row = erases ? before : after;
-      if (!has_index_key(resource, finder, row)) continue;
+      if (!has_index_key(resource, finder, row) || has_implicit_entry(resource.finders[finder], id, row)) continue;
       append_head(item.changes, table::index, erases);
       item.changes.delimited([&] { put_index_key(item.changes, resource, finder, id, row); });
       if (!erases) item.changes.bytes({});

@@ -76,10 +76,8 @@ bool has_index_key(const resource_declaration& resource, std::size_t finder, con
 void put_index_key(wire::writer& out, const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
 /// The row's keys for a finder that looks inside a record or a list, sorted: one for each distinct item. `row` may be empty.
 std::vector<std::string> inner_index_keys(const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
-/// Of all finders.
+/// Those that are stored, of all finders: see implicit_entry.hpp.
 std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row);
-/// The key of a number that is its row's own: such keys come one behind the other, as numbers are allocated.
-bool index_key_in_sequence(std::string_view key);
 /// The unique entry through which a keyed aggregate is found: → number_key(id).
 std::string unique_key(stored_id context, std::string_view key);
 
@@ -102,7 +100,7 @@ std::string stopped_key(const context_declaration& context);  ///< present while
 /// What the keys of the event feed's notes begin with. FROZEN.
 inline constexpr std::string_view feed_notes_prefix = "feed/";
 /// Whether an idempotency key that a record brought may have been forgotten.
-bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence, timestamp at);
+bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence);
 
 /// The smallest key beyond every key that begins with `prefix`.
 std::string after_prefix(std::string prefix);

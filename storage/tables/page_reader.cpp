@@ -8,6 +8,7 @@
 
 #include "core/row_order.hpp"
 #include "storage/tables/access_path.hpp"
+#include "storage/tables/implicit_entry.hpp"
 #include "storage/tables/queries.hpp"
 
 namespace crema::storage {
@@ -114,7 +115,7 @@ class page_reader {
   template <class Visit>
   void scan(const access_path& path, const key_range& range, bool backwards, Visit visit) const {
     if (range.first >= range.end) return;
-    const auto c = s_.open(path.where());
+    const auto c = path.finder != nullptr ? open_index(s_, resource_, *path.finder, range.leading) : s_.open(table_of(resource_.id));
     const auto inside = [&] { return backwards ? c->key() >= range.first : c->key() < range.end; };
     bool there = backwards ? c->seek_before(range.end) : c->seek(range.first);
     while (there && inside() && visit(*c)) there = backwards ? c->prev() : c->next();
@@ -162,7 +163,7 @@ class page_reader {
 
   // What is left of an ordered path. A position only ever narrows the range, whoever made it.
   key_range rest_of(const access_path& path, bool backwards) const {
-    key_range range{path.ranges.front().first, path.ranges.front().end};
+    auto range = path.ranges.front();
     if (after() == nullptr) return range;
     const auto reached = path.ordered_by ? after()->values[deciding_key()].view() : scalar();
     auto key = path.ordered_by ? path.prefix(reached) : path.prefix();
@@ -170,8 +171,8 @@ class page_reader {
       key = after_prefix(key + number_key(after()->id));
     else if (backwards)
       key = after_prefix(key);
-    if (backwards) return {range.first, std::min(range.end, key)};
-    return {std::max(range.first, key), range.end};
+    if (backwards) return {range.first, std::min(range.end, key), range.leading};
+    return {std::max(range.first, key), range.end, range.leading};
   }
 
   // Nothing: more rows than the budget had to be passed over, or to be sorted as ties.

@@ -11,6 +11,7 @@
 #include "core/codec.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/implicit_entry.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/used_numbers.hpp"
 #include "storage/write_set.hpp"
@@ -248,6 +249,12 @@ class projection::overlay final {
     return bytes ? decode_row_header(*bytes).created : timestamp{};
   }
 
+  value peek(const view_declaration& view, std::uint64_t id) const {
+    if (const auto at = places_.find({view.index, id}); at != places_.end()) return rows_[at->second].row;
+    auto stored = read_row(*snapshot_, *view.resource.row, view.resource.id, id);
+    return stored ? std::move(stored->row) : value();
+  }
+
   value last(const view_declaration& view, std::string_view finder, const std::vector<scalar>& arguments) {
     const auto& finders = view.resource.finders;
     const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
@@ -262,7 +269,9 @@ class projection::overlay final {
         throw finder_unfinished(view);
     update_index(asked);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
-    const auto found = key.empty() ? last_row{} : last_row{tail_number(key), find(view, tail_number(key)).row};
+    auto found = key.empty() ? last_row{} : last_row{tail_number(key), peek(view, tail_number(key))};
+    if (const auto id = implicit_candidate(*at, *view.resource.row, arguments); id > found.id)
+      if (auto row = peek(view, *id); has_implicit_entry(*at, *id, row)) found = {*id, std::move(row)};
     // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments,
     // and only rows that have one key.
     if (arguments.size() == at->fields.size() && !at->looks_inside(*view.resource.row) && store_.may_have(table::index, prefix)) {
@@ -309,7 +318,7 @@ class projection::overlay final {
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context) {
   std::vector<const view_declaration*> own;
   for (const auto& v : system.views)
-    if (v.context == context) own.push_back(&v);
+    if (v.context == context && !v.source) own.push_back(&v);
   return own;
 }
 

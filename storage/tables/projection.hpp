@@ -66,6 +66,7 @@ class shown_records {
   std::uint64_t changes_ = 0;
 };
 
+/// Those that store rows.
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context);
 
 /// Lets some views take in the records that are shown, and gathers what they change. Each view has a checkpoint of its own.

@@ -1,8 +1,5 @@
 """One person is one customer, however she writes her number: also in data from before."""
 
-import pathlib
-import tarfile
-
 import pytest
 
 from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, wait_until
@@ -103,13 +100,6 @@ def test_a_restore_reads_numbers_by_the_country_of_the_data(make_node, tmp_path)
     place(node, "(201) 555-0123")
     node.stop()
     assert "rewritten" not in restore(node.data, tmp_path / "new")
-
-
-def test_a_restore_guesses_no_country(tmp_path):
-    with tarfile.open(pathlib.Path(__file__).parent / "format_8" / "cafeteria.tar.gz") as files:
-        files.extractall(tmp_path)
-    said = run("restore", tmp_path / "data", "--data", tmp_path / "new")
-    assert said.returncode == 0 and "name no country" in said.stderr
 
 
 def test_a_request_from_before_is_known_again(before):

@@ -5,6 +5,7 @@ import re
 import pytest
 import requests
 
+from cluster import Cluster
 from crema import by_order, drink_of, embedded, id_of, mypages, order_body, place, set_status, sum_of, wait_until
 
 HAL = "application/hal+json;charset=UTF-8"
@@ -220,6 +221,29 @@ def test_views_follow(node, phone):
     ledger = wait_until(lambda: embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages"), what="salePages")
     assert len(ledger) == 1 and ledger[0]["amt"] == ledger[0]["sumAmt"] == 400 and ledger[0]["orderId"] == order_id
     assert set(ledger[0]["_links"]) == {"self", "salePage"}
+
+
+def test_orderinfos_are_read_from_the_drinks(node, phone):
+    first, second = place(node, phone), place(node, phone)
+    wait_until(lambda: by_order(node, "drinks", first) and by_order(node, "drinks", second), what="the drinks")
+    assert node.patch(f"/drinks/{second}", json={"status": "Receipted"}).ok
+    info = node.get(f"/orderinfos/{second}").json()
+    assert info["status"] == "Receipted" and "createTime" not in info
+    assert embedded(node.get(f"/orderinfos?phoneNumber={phone}&status=Receipted"), "orderinfos") == by_order(node, "orderinfos", second) == [info]
+    assert [row["orderId"] for row in embedded(node.get(f"/orderinfos?phoneNumber={phone}&sort=status,desc"), "orderinfos")] == [second, first]
+
+
+def test_orderinfos_are_read_from_the_drinks_of_other_nodes(tmp_path):
+    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1})
+    try:
+        nodes = list(cluster.start().nodes.values())
+        number = place(nodes[0], "01012345678")
+        for node in nodes:
+            found = wait_until(lambda: by_order(node, "orderinfos", number), what="orderinfos")
+            assert found == [node.get(f"/orderinfos/{number}").json()] == embedded(node.get("/orderinfos?status=PaymentApproved"), "orderinfos")
+            assert (found[0]["qty"], found[0]["status"]) == (2, "PaymentApproved")
+    finally:
+        cluster.end()
 
 
 def test_mypages_by_phone_number_is_a_plain_array_oldest_first_with_pages_going_back(node, phone):

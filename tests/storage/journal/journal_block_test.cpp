@@ -98,12 +98,22 @@ TEST_CASE("block: given what does not get smaller, or is small, then it is kept 
   check_same(block_of(incompressible), incompressible);
 
   constexpr std::size_t head = 1 + 1 + 16 + 2;  // checksum of the record before, gap, partition, checksum, length
-  for (const std::size_t all : {std::size_t{1023}, std::size_t{1024}}) {
+  for (const std::size_t all : {std::size_t{511}, std::size_t{512}}) {
     const auto body = prose(all - head, 1);
     const std::vector<raw_record> edge{record(1, 1, body)};
-    CHECK(block_of(edge).value.front() == (all < 1024 ? 0 : 1));
+    CHECK(block_of(edge).value.front() == (all < 512 ? 0 : 1));
     check_same(block_of(edge), edge);
   }
+}
+
+TEST_CASE("block: what the records of one chain share is stored once") {
+  const std::string trace_id = "\x4d\x49\x9c\xa9\xed\x79\xc7\x85\x55\xbd\x14\x58\xa0\x88\xa5\x91";
+  const auto sale = trace_id + prose(170, 1), payment = trace_id + prose(190, 2), order = trace_id + prose(240, 3);
+  const std::vector<raw_record> chain{record(1, 1, sale), record(2, 7, payment), record(3, 7, order)};
+  const auto w = block_of(chain);
+  REQUIRE(w.value.find(trace_id) != std::string::npos);
+  CHECK(w.value.find(trace_id) == w.value.rfind(trace_id));
+  check_same(w, chain);
 }
 
 TEST_CASE("block: it is full from 32 KiB on") {

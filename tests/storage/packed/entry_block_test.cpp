@@ -41,13 +41,6 @@ model decoded(std::string_view bytes) {
   return all;
 }
 
-// Seventeen entries, then one like the sixteenth before it: no reader keeps as many.
-std::string too_far_back() {
-  std::string bytes(1, '\x12');
-  for (char c = 'a'; c < 'a' + 17; ++c) bytes.append(1, '\0').append(1, 1 << 3).append(1, c);
-  return bytes.append(1, 16 << 1 | 1);
-}
-
 }  // namespace
 
 TEST_CASE("entry block: what is put in comes out, whatever keys and values look like") {
@@ -158,12 +151,13 @@ TEST_CASE("entry block: a part has as many entries as fit, up to the last byte, 
 TEST_CASE("entry block: bytes that no block has are refused") {
   const auto whole = encoded(model{{"key 1", "value"}, {"key 2", ""}});
   for (std::size_t n = 0; n < whole.size(); ++n) CHECK_THROWS_AS(decoded(whole.substr(0, n)), crema::decode_error);
-  const auto refused = GENERATE(std::string("\1\2\0", 3),          // shares a byte with nothing
-                                std::string("\1\0\xF8\xFF\1", 5),  // a key of more than 500 bytes
-                                std::string("\1\3", 2),            // like the entry before the first
-                                std::string("\2\0\10k\1", 5),      // like itself
-                                std::string("\2\0\10k\5", 5),      // like the one before the first
-                                too_far_back());
+  const auto refused = GENERATE(std::string("\1\2\0", 3),            // shares a byte with nothing
+                                std::string("\1\0\xF8\xFF\1", 5),    // a key of more than 500 bytes
+                                std::string("\1\3", 2),              // like the entry before the first
+                                std::string("\2\0\10k\1", 5),        // like itself
+                                std::string("\2\0\10k\5", 5),        // like the one before the first
+                                std::string("\2\0\10k\41\1", 6),     // a run behind a key without a number
+                                std::string("\2\0\1\2\43\1\1", 7));  // a run beyond the last entry
   CHECK_THROWS_AS(decoded(refused), crema::decode_error);
   CHECK_THROWS_AS(find_in_block(refused, "z"), crema::decode_error);
 }
@@ -182,6 +176,19 @@ TEST_CASE("entry block: the last entry before a key is found in the encoded bloc
       if (found)
         CHECK(std::pair(found->key, std::string(found->value)) == std::pair(std::prev(expected)->first, std::prev(expected)->second));
     }
+  }
+}
+
+TEST_CASE("entry block: the rows of one value take only the differences of their numbers, wherever the block is cut") {
+  model kept{{"b" + number_key(3), "v"}, {"b" + number_key(4), ""}, {"c" + number_key(2), ""}};
+  for (std::uint64_t n = 1; n <= 200; ++n) kept.emplace("a" + number_key(100 * n), "");
+  CHECK(encoded(kept).size() < 230);
+  entry_block b;
+  b.load(encoded(kept));
+  for (std::size_t room = 0; room < 230; ++room) {
+    model parts;
+    for (std::size_t next = 0; next < b.size();) parts.merge(decoded(b.encode(next, room, next)));
+    REQUIRE(parts == kept);
   }
 }
 

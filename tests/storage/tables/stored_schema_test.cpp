@@ -7,7 +7,6 @@
 #include "core/derived_definition.hpp"
 #include "core/schema.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/maintenance/previous_format.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace small::stored_schema_test {
@@ -160,22 +159,6 @@ TEST_CASE("schema: a new policy makes another version") {
   changed.policies.push_back({&type_of<tallied>(), &type_of<fill_cup>(), cups});
   CHECK(declaration_digest(changed) != declaration_digest(the_system()));
   CHECK(declaration_digest(make_system()) == declaration_digest(the_system()));
-}
-
-TEST_CASE("schema: what format 8 left out is zero, whatever the default is now") {
-  const auto old = make_memory_store();
-  const auto tx = old->write();
-  tx->put(table::meta, "format", number_key(8));
-  tx->put(table::meta, "system", "small");
-  tx->put(table::schemas, "CupMade", "qty i\nphone t\n");
-  tx->commit();
-  const record_type event(type_of<cup_made>(), {field<&cup_made::phone>("phone"), field<&cup_made::qty>("qty").formerly_defaulted_to(5)});
-  auto system = make_system();
-  system.contexts[cups].events.front().type = &event;
-  wire::reader in("\7CupMade\1\3\x0a\1x");
-  const auto read = decode_value(in, catalog_of_source(*old->read(), system));
-  CHECK(static_cast<const cup_made*>(read.data())->phone == "x");
-  CHECK(static_cast<const cup_made*>(read.data())->qty == 0);
 }
 
 TEST_CASE("schema: given a message, a timer or a hold that waits, then its command cannot be removed yet") {
