@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "base/text/time_left.hpp"
 #include "storage/tables/build.hpp"
 
 namespace crema::actors {
@@ -40,6 +41,7 @@ class builder : public base_actor {
     bool removes = false;
     std::int64_t logged_ms = 0, not_before_ms = 0;
     std::string error{};  // of the last step
+    std::optional<storage::build_state> logged{};
   };
 
   void load() {
@@ -99,9 +101,13 @@ class builder : public base_actor {
   }
 
   void log_progress(job& j) {
-    j.logged_ms = shared_.time.steady_ms();
+    const auto& now = j.build->state();
+    const auto before = std::exchange(j.logged, now).value_or(now);
+    const milliseconds elapsed(shared_.time.steady_ms() - j.logged_ms);
+    j.logged_ms += elapsed.count();
+    const auto done = before.phase == storage::build_phase::filling ? now.done - before.done : 0;
     telemetry::log(telemetry::level::info, j.removes ? "a view or finder is being removed" : "a view or finder is being built",
-                   {{"name", j.build->state().name}, {"progress", j.build->state().progress()}});
+                   {{"name", now.name}, {"progress", now.progress()}, {"time_left", time_left(elapsed, done, now.total - before.done)}});
   }
 
   const builder_dependencies shared_;

@@ -123,7 +123,7 @@ struct arguments {
   event_options events;
   std::string traced;
   bool mermaid = false;
-  bool rebuild_views = false, dry_run = false, repair = false, yes = false, incremental = false;
+  bool rebuild_views = false, dry_run = false, repair = false, yes = false, incremental = false, replay = false;
   std::string directory, restore_to;
   std::uint32_t shards = 0;
   std::optional<std::uint32_t> shard;
@@ -555,6 +555,7 @@ class command_line {
     r.add_option("DIR", args_.directory, "The backup")->required();
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
     r.add_flag("--dry-run", args_.dry_run, "Say what would be restored, and write nothing");
+    r.add_flag("--replay", args_.replay, "Derive all rows from the journal again, instead of copying them");
     r.add_option("--forget", args_.forget, "Leave out what is personal of somebody: phoneNumber=01012345678, or customer/1")
         ->type_name("WHOM")
         ->allow_extra_args(false);
@@ -563,6 +564,7 @@ class command_line {
     take_system(r, "--system");
     take_settings(r);
     r.footer(
+        "A whole backup is copied, and every checksum is checked. --to, --forget and other --shards replay its journal.\n"
         "A time keeps all up to the last record that is not later. Where the clock was set back, it may have come more than\n"
         "once: then the offsets to choose from are told. An offset or a time that is not in the journal is refused, with the\n"
         "range that is. Of a damaged backup, only the journal has to be readable up to --to: all else is made anew.\n"
@@ -660,6 +662,7 @@ class command_line {
   restore_options restoring() const {
     const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
     restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.forget, args_.shards};
+    o.replay = args_.replay;
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();
     std::uint64_t sequence = 0;

@@ -42,6 +42,7 @@ struct restore_options {
   bool dry_run = false;             ///< says what would be restored, and writes nothing
   std::vector<std::string> forget;  ///< whom: "phoneNumber=01012345678", "customer/1"
   std::uint32_t shards = 0;         ///< in how many the data are to be; 0: as before
+  bool replay = false;              ///< also where the backup could be copied
 };
 
 struct token_options {

@@ -31,6 +31,8 @@ namespace crema::commands {
 
 namespace {
 
+storage::job_options on_all_cores() { return {storage::progress_to_stderr, process::available_cores()}; }
+
 // All is read anyway: a filter would save nothing.
 storage::node_store_options store_options_of(const config::values& v) {
   auto o = config::settings_of(v).store;
@@ -49,6 +51,24 @@ storage::node_store_options to_restore(const config::values& v) {
   auto o = store_options_of(v);
   o.state.to_restore = true;
   return o;
+}
+
+// Each flush rewrites much of the index, so they are few and large.
+storage::node_store_options to_replay(const config::values& v, shard_id shards) {
+  auto o = to_restore(v);
+  o.filter_bytes = config::settings_of(v).store.filter_bytes;  // views search for rows that are not there yet
+  o.log.skips_log = true;
+  const auto factor = std::max<shard_id>(4 / shards, 1);
+  for (auto* const bytes : {&o.log.flush_bytes, &o.log.memory_bytes_max, &o.log.snapshot_bytes_max}) *bytes *= factor;
+  return o;
+}
+
+// Closing a store does not report that its last flush has failed.
+void require_restored(const std::filesystem::path& shard, const config::values& v) {
+  if (storage::read_contents(shard).value().state != storage::directory_state::whole ||
+      storage::being_made(*storage::open_node_store(shard, to_read(v))->read()))
+    throw storage::storage_error(storage::storage_errc::io, "The restored data could not be written to " + shard.string() +
+                                                                "; check the disk and its free space, and restore into a new directory.");
 }
 
 // `named`: by --system, or empty.
@@ -92,9 +112,19 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   return all;
 }
 
+// To restore into.
+std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, shard_id shards) {
+  if (shards == 1) return {directory};
+  if (std::filesystem::exists(directory / storage::data_file_name))
+    storage::refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
+  std::vector<std::filesystem::path> all;
+  while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
+  return all;
+}
+
 void begin_history_in(storage::store& data, const system_declaration& system) {
   if (!storage::find_history(data)) return;
-  storage::check_whole(data, system);
+  storage::check_whole(data, system, on_all_cores());
   const auto tx = data.write();
   storage::begin_history(*tx, process::random_number());
   tx->commit();
@@ -136,7 +166,7 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
                                    "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
                                    "node. It gets a copy of the others' data.");
     check_place(all, shard, *replica);
-    return say(storage::verify(*replica, systems.find(options.system)));
+    return say(storage::verify(*replica, systems.find(options.system), on_all_cores()));
   }
   const auto system = systems.find(options.system);
   if (options.repair && !repair_log(directory, store_options, system, options.yes)) return cli::failed;
@@ -145,7 +175,8 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
   check_place(all, shard, *store);
   // Once it is changed, a node cannot tell that it was a backup. One of several shards is never served.
   if (options.rebuild_views && !all.has_shard_directories() && storage::is_backup(*store->read())) begin_history_in(*store, system);
-  return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system) : storage::verify(*store, system));
+  return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system, on_all_cores())
+                                   : storage::verify(*store, system, on_all_cores()));
 }
 
 }  // namespace
@@ -175,8 +206,9 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const storage::restore_target target{options.to_sequence, options.to_time};
   std::vector<std::unique_ptr<storage::store>> from, to;
   const storage::shard_set all(options.backup);
+  bool is_fit_to_copy = true;
   for (const auto& shard : all_shards_in(options.backup)) {
-    storage::require_readable(shard, target);
+    if (!storage::require_readable(shard, target)) is_fit_to_copy = false;
     from.push_back(storage::open_node_store(shard, to_read(options.settings)));
     all.check(from.size() - 1, *from.back()->read());
   }
@@ -187,27 +219,26 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   const storage::data_source source(from);
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall());
   storage::eraser forgets(system, options.forget, process::random_number(), {before, then});
-  const auto say_changes = [&](const storage::restore_report& r) {
-    if (r.respelled > 0)
-      std::cout << "rewritten: " << r.respelled << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
-    if (forgets.has_work()) std::cout << "forgotten: what is personal in " << forgets.aggregates() << " aggregates\n";
-  };
-  if (options.dry_run) {
-    const auto plan =
-        storage::plan_restore(source, system, upto, storage::progress_to_stderr, forgets.has_work() ? &forgets : nullptr, then);
-    std::cout << "would restore " << storage::to_text(plan);
-    say_changes(plan);
-    return cli::ok;
-  }
-  if (then > 1 && std::filesystem::exists(directory / storage::data_file_name))
-    storage::refuse_format("the data directory to restore into is not empty; choose a new or empty one with --data");
-  for (shard_id s = 0; s < then; ++s)
-    to.push_back(storage::open_node_store(then == 1 ? directory : directory / storage::name_of_shard(s), to_restore(options.settings)));
-  const auto report = storage::restore(source, storage::data_target(to), system, process::random_number(), upto,
-                                       storage::progress_to_stderr, forgets.has_work() ? &forgets : nullptr, actors::system_clock().wall());
-  std::cout << "restored into " << directory.string() << ": " << storage::to_text(report);
-  say_changes(report);
-  if (then > 1)
+  auto* const erases = forgets.has_work() ? &forgets : nullptr;
+  const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, then);
+  const auto now = actors::system_clock().wall();
+  const auto report = [&] {
+    if (!options.replay && !upto.sequence && erases == nullptr && then == before) try {
+        if (!is_fit_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
+        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings), system, process::random_number(),
+                                        on_all_cores(), now);
+      } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
+    if (options.dry_run) return storage::plan_restore(source, system, upto, on_all_cores(), erases, then);
+    for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
+    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, on_all_cores(), erases, now);
+  }();
+  to.clear();
+  for (const auto& shard : targets) require_restored(shard, options.settings);
+  std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
+  if (report.respelled > 0)
+    std::cout << "rewritten: " << report.respelled << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
+  if (forgets.has_work()) std::cout << "forgotten: what is personal in " << forgets.aggregates() << " aggregates\n";
+  if (targets.size() > 1)
     std::cout << with_program_name("A cluster begins with it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
               << directory.string() << " --set cluster.shards=" << then << '\n';
   return cli::ok;

@@ -218,11 +218,12 @@ void check_before_serving(served_system& s, const process::signals& signals) {
   if (!s.store) return;
   if (const auto doubt = s.store->doubt(); !doubt.empty())
     std::cerr << program_name() << ": " << doubt << "; all of it is checked before '" << s.system.name << "' is served" << std::endl;
-  storage::check_whole(*s.store, s.system, [&](const std::string& what, std::uint64_t done) {
+  const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
     if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
       throw storage::storage_error(storage::storage_errc::stopped, "stopped before all was checked; start it again");
-    storage::progress_to_stderr(what, done);
-  });
+    storage::progress_to_stderr(what, per_mille);
+  };
+  storage::check_whole(*s.store, s.system, {progress, process::available_cores()});
 }
 
 }  // namespace

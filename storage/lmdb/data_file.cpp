@@ -61,10 +61,6 @@ check_of_value check_of(table t, std::string_view key, std::string_view value) n
   throw storage_error(storage_errc::corrupt, say_damaged(t, describe_entry(t, key), why));
 }
 
-// In LMDB's own table of tables, so that it is part of the file whatever the tables hold. A name with a zero byte is not taken for a
-// table's by LMDB's tools. FROZEN.
-constexpr std::string_view mark_key{"opening\0", 8};
-
 MDB_dbi main_table(MDB_txn* txn) {
   MDB_dbi dbi = 0;
   check(mdb_dbi_open(txn, nullptr, 0, &dbi), "open the table of tables");
@@ -107,6 +103,7 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) check(errno, "copy the store");
   file_descriptor from(ends[0]), into(ends[1]);
+  (void)fcntl(into.get(), F_SETPIPE_SZ, 1 << 20);  // fewer switches between the threads, where it is allowed
   std::exception_ptr failed;
   std::thread writer([&] {
     try {
@@ -228,7 +225,7 @@ file_identity identity_of(int file) {
 }
 
 std::optional<opening_mark> read_mark(MDB_txn* txn) {
-  auto key = to_val(mark_key);
+  auto key = to_val(opening_mark_key);
   MDB_val bytes{};
   const int rc = mdb_get(txn, main_table(txn), &key, &bytes);
   if (rc == MDB_NOTFOUND) return std::nullopt;
@@ -250,7 +247,7 @@ void write_mark(MDB_txn* txn, const opening_mark& mark) {
   wire::put_fixed64(bytes, mark.file.inode);
   wire::put_fixed64(bytes, mark.file.born_ns);
   wire::put_fixed64(bytes, checksum(bytes, 0));
-  auto key = to_val(mark_key);
+  auto key = to_val(opening_mark_key);
   MDB_val value{bytes.size(), bytes.data()};
   check(mdb_put(txn, main_table(txn), &key, &value, 0), "write who has the data file open");
 }

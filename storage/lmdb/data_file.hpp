@@ -76,6 +76,10 @@ struct opening_mark {
   file_identity file;
 };
 
+/// In LMDB's own table of tables, so that it is part of the file whatever the tables hold. A name with a zero byte is not taken for a
+/// table's by LMDB's tools. FROZEN.
+inline constexpr std::string_view opening_mark_key{"opening\0", 8};
+
 /// Nothing where there is none, or none that can be read. Throws storage_error.
 std::optional<opening_mark> read_mark(MDB_txn* txn);
 void write_mark(MDB_txn* txn, const opening_mark& mark);

@@ -182,6 +182,7 @@ class checker {
     if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into))
       return fault(w, page, "cannot be read from the disk"), false;
     if (!is_page(into, page, kind)) return fault(w, page, "is not what the tree leads to: it was overwritten, or never written"), false;
+    if (number_at<std::uint16_t>(into, 10) != kind) report_.is_only_readable = true;
     return true;
   }
   bool claim(walk& w, std::uint64_t page) {
@@ -195,6 +196,8 @@ class checker {
   void walk_tree(walk& w, auto on_entry) {
     const auto& told = *w.told;
     if (told.root == no_page) {
+      if (!w.numbers && (std::uint64_t{told.flags} | told.depth | told.branch_pages | told.leaf_pages | told.overflow_pages) != 0)
+        report_.is_only_readable = true;
       if (told.entries != 0) fault(w, 0, "is missing: the tree has no root");
       return;
     }
@@ -219,9 +222,11 @@ class checker {
     // LMDB asserts that a branch leads to two pages or more, but in its own list of free pages.
     if (!count || (!leaf && !w.numbers && *count < 2)) return fault(w, page, "has a damaged head");
     bound last = from;
+    std::size_t filled = number_at<std::uint16_t>(bytes, 14);  // nodes fill the page from there to its end
     for (std::size_t i = 0; i < *count; ++i) {
       const auto n = node_at(bytes, i, leaf);
       if (!n) return fault(w, page, "has a damaged entry");
+      filled += (node_bytes + n->key.size() + n->data.size() + 1) / 2 * 2;
       const bool has_key = leaf || i > 0;  // the first child of a branch takes all that is smaller
       if (has_key && !fits(w, *n, last, leaf ? i == 0 : i == 1, to)) return fault(w, page, "has keys that are damaged or out of order");
       if (has_key) (last ? *last : last.emplace()).assign(n->key);
@@ -234,6 +239,7 @@ class checker {
         walk_page(w, n->child, depth + 1, has_key ? last : from, next ? bound(std::string(next->key)) : to, on_entry);
       }
     }
+    if (filled != bytes.size()) report_.is_only_readable = true;
   }
 
   static bool is_key(const walk& w, std::string_view key) { return w.numbers ? key.size() == sizeof(std::uint64_t) : !key.empty(); }
@@ -265,13 +271,17 @@ class checker {
   void walk_tables() {
     std::array<std::optional<tree>, table_count> tables;
     walk all{tables_name, {}, &meta_.tables, false, {}, true};
+    bool is_closed = false;
     walk_tree(all, [&](std::uint64_t page, const node& n) {
+      if (n.key == opening_mark_key) is_closed = n.flags == 0 && n.data.starts_with('\0');
       std::size_t t = 0;
       while (t < table_count && name_of(static_cast<table>(t)) != n.key) ++t;
       if (t == table_count) return;  // not a table of ours: a mark, or what another program put there
       if ((n.flags & sub_data) == 0 || n.data_size != tree_bytes) return fault(all, page, "has a table that is none");
       tables[t] = tree_at(n.data, 0);
+      if (n.flags != sub_data) report_.is_only_readable = true;
     });
+    if (!is_closed) report_.is_only_readable = true;
     for (std::size_t t = 0; t < table_count; ++t) {
       if (!tables[t]) continue;  // the store makes it
       const auto of = static_cast<table>(t);
@@ -470,11 +480,11 @@ verify_report report_of(const page_report& pages) {
   return report;
 }
 
-void require_readable(const std::filesystem::path& backup, const restore_target& target) {
+bool require_readable(const std::filesystem::path& backup, const restore_target& target) {
   const auto pages = look_at_pages(backup);
-  if (!pages || (can_begin(*pages) && !pages->is_damaged(table::journal))) return;
+  if (!pages || (can_begin(*pages) && !pages->is_damaged(table::journal))) return pages && pages->is_fit_to_copy();
   const auto last = last_before_damage(*pages);
-  if (last > 0 && target.sequence && *target.sequence <= last) return;
+  if (last > 0 && target.sequence && *target.sequence <= last) return false;
   throw storage_error(storage_errc::corrupt,
                       "The journal in " + backup.string() + " is damaged: " + pages->faults.front() + " " +
                           (last > 0 ? "Restore what lies before the damage with --to " + std::to_string(last) + ", or from another backup."

@@ -29,9 +29,12 @@ struct page_report {
   std::uint64_t faults_total = 0;
   std::array<bool, table_count> damaged{};  ///< tables that cannot be read to their end
   std::uint64_t journal_sound_to = 0;       ///< key of the last block of the journal before its first damage
+  /// The file was not closed, or a page has flags or sizes that only a writer would trip over.
+  bool is_only_readable = false;
 
   static constexpr std::size_t faults_max = 100;
   bool sound() const noexcept { return faults_total == 0; }
+  bool is_fit_to_copy() const noexcept { return sound() && !is_only_readable; }
   bool is_damaged(table t) const noexcept { return damaged[static_cast<std::size_t>(t)]; }
 };
 
@@ -51,8 +54,8 @@ verify_report report_of(const page_report& pages);
 
 /// Before a restore from `backup`. Only the journal and what tells of it have to be sound; and of a damaged journal, what lies
 /// before the damage, where the target is an offset there. Throws storage_error (corrupt) otherwise, with the place, and with the
-/// last offset that can be restored where there is one.
-void require_readable(const std::filesystem::path& backup, const restore_target& target);
+/// last offset that can be restored where there is one. Returns whether the pages are also fit to copy.
+bool require_readable(const std::filesystem::path& backup, const restore_target& target);
 
 /// Where the store of `directory` is open, locked, and in doubt (store::doubt): before anything of it is read. Throws storage_error
 /// (corrupt), with the first fault, where its pages are not sound.

@@ -92,7 +92,8 @@ class merged_snapshot final : public snapshot {
 // Of a node that stands alone: what is in its log is committed.
 class own_order final : public commit_order {
  public:
-  own_order(write_ahead_log& log, flusher& memory) : log_(log), memory_(memory), index_(memory.now()->active->published()) {}
+  own_order(write_ahead_log& log, flusher& memory, bool skips_log)
+      : log_(log), memory_(memory), skips_log_(skips_log), index_(memory.now()->active->published()) {}
 
   void commit(std::string_view changes) override {
     memory_.wait_for_memory();
@@ -100,9 +101,12 @@ class own_order final : public commit_order {
       throw storage_error(
           storage_errc::io,
           with_program_name("An earlier commit failed, so what is on disk is not known; restart crema: it recovers from what is there."));
-    log_.append({the_shard, the_term, index_ + 1, changes});
-    log_.sync();
-    if (!std::exchange(noted_, true)) memory_.note_open();
+    if (!skips_log_) {
+      log_.append({the_shard, the_term, index_ + 1, changes});
+      log_.sync();
+      if (!std::exchange(noted_, true)) memory_.note_open();
+    }
+    noted_ = true;
     memory_.take(++index_, changes);
     broken_ = false;
     memory_.look();
@@ -114,6 +118,7 @@ class own_order final : public commit_order {
  private:
   write_ahead_log& log_;
   flusher& memory_;
+  const bool skips_log_;
   std::uint64_t index_;  // of the last commit
   bool noted_ = false;
   bool broken_ = false;  // one failed on its way to the log
@@ -302,7 +307,7 @@ class logged_store final : public replica_store {
         log_id_(log_id),
         options_(options),
         memory_(state_, log_, log_id, std::move(active), options),
-        own_order_(*log_, memory_),
+        own_order_(*log_, memory_, options.skips_log),
         stands_alone_(order == nullptr),
         committing_{stands_alone_ ? own_order_ : *order, memory_} {}
 

@@ -53,6 +53,8 @@ struct logged_options {
   std::uint64_t memory_bytes_max = 128ULL << 20U;  ///< of both memtables
   std::uint64_t snapshot_bytes_max = 1ULL << 30U;  ///< flushed while one snapshot is read; at least 2 × memory_bytes_max
   bool flush_beside = true;                        ///< on a thread of its own; false: by the commit that finds it time
+  /// For a restore: commits are not logged. A crash, or a failed flush at the close, loses the latest ones; so reopen it, and look.
+  bool skips_log = false;
   /// On the flushing thread, with the reason: a flush found no room, and is tried again when there is some.
   std::function<void(const std::string&)> on_no_room;
   /// The same: one failed otherwise, so nothing can be written any more. Everything that was answered is in the log.

@@ -1,12 +1,12 @@
-// Offline work on a data directory: is everything on disk what the journal says (verify), views made anew, and a journal replayed
-// into an empty directory up to a point (restore).
+// Offline work on a data directory: is everything on disk what the journal says (verify), views made anew, and a backup copied
+// or replayed into an empty directory (restore).
 //
 // Called by app/commands/offline.cpp (`crema verify`, `crema restore`), with no node running on the store.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,6 +17,8 @@
 #include <crema/placement.hpp>
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/forget.hpp"
+#include "storage/maintenance/job_options.hpp"
+#include "storage/node_store.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -60,12 +62,6 @@ class merged_log {
   std::uint64_t end_;  // a sequence
 };
 
-/// Told now and then what is being done, and how many of its steps are done.
-using progress_handler = std::function<void(const std::string& what, std::uint64_t done)>;
-inline constexpr std::uint64_t progress_every = 100000;  ///< records between two calls
-/// One line on standard error each time.
-void progress_to_stderr(const std::string& what, std::uint64_t done);
-
 /// "order"; "context 7" where a damaged record names one that the system does not have.
 std::string context_name(const system_declaration& system, std::uint16_t context);
 
@@ -87,17 +83,21 @@ struct verify_report {
 
 /// Compares everything that is derived with what the journal derives. Never modifies; damage is a fault in the report, and only what
 /// keeps the store from being read at all is thrown (storage_error). Reads the journal once, and again only for each `aggregates_max`
-/// that are half-way at one time. Memory: those, and the rows of all views.
+/// that are half-way at one time. Memory: those, the view rows that later records change, and a bit for each other view row.
 inline constexpr std::size_t verify_aggregates_max = 1'000'000;
-verify_report verify(const store& s, const system_declaration& system, const progress_handler& progress = progress_to_stderr,
+verify_report verify(const store& s, const system_declaration& system, const job_options& job = progress_to_stderr,
                      std::size_t aggregates_max = verify_aggregates_max);
 
-/// Makes all views anew from the journal, then verifies.
-verify_report rebuild_and_verify(store& s, const system_declaration& system, const progress_handler& progress = progress_to_stderr);
+/// Deletes all views, then projects the whole journal again. Until that has ended, the data are not served (format.hpp: making). If a view
+/// throws, so does this, and a node goes on building the unfinished views.
+void rebuild_views(store& s, const system_declaration& system, const job_options& job);
+
+/// The same, then verifies.
+verify_report rebuild_and_verify(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
 /// Before a node goes on from there: where the store has doubts that it is whole (store::doubt), all of it is verified, and accepted
 /// where nothing is at fault. Throws storage_error (corrupt) otherwise.
-void check_whole(store& s, const system_declaration& system, const progress_handler& progress = progress_to_stderr);
+void check_whole(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
 /// Throws what check_whole throws, of a report that is not clean.
 [[noreturn]] void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report);
@@ -130,7 +130,7 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr, shard_id shards = 0);
+                            const job_options& job = progress_to_stderr, eraser* forgets = nullptr, shard_id shards = 0);
 
 /// Replays the journal of `from` into the empty `to`, which may have another number of shards (redistribution.hpp), up to a target that
 /// resolve_target gave. A chain that the cut leaves half-finished is undone at the next start. What follows is another history than what
@@ -139,8 +139,21 @@ restore_report plan_restore(const data_source& from, const system_declaration& s
 /// Throws storage_error: format (`to` is not empty, `from` is of another system or lacks a shard, there is nothing of somebody who is to be
 /// forgotten), corrupt (a record of `from` is damaged), and what a write throws.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const progress_handler& progress = progress_to_stderr, eraser* forgets = nullptr,
+                       const restore_target& resolved, const job_options& job = progress_to_stderr, eraser* forgets = nullptr,
                        timestamp now = {});
+
+/// Why restore_by_copy did not copy. It has left no data in the target, and `restore` can do the work.
+struct needs_replay : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// Restores all of a backup into the same number of shards: copies its files, and checks every checksum meanwhile. `from` is opened from
+/// the directories `backup`, whose pages are fit to copy (page_check.hpp). Without directories `to`, it is a dry run.
+/// Throws needs_replay, and what `restore` throws.
+restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
+                               const std::vector<std::filesystem::path>& to, const node_store_options& options,
+                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now);
+
 std::string to_text(const restore_report& report);
 
 }  // namespace crema::storage

@@ -1,4 +1,5 @@
 // `restore`: finds up to where, then replays the journal into new data. On the way, records may be respelled, forgotten and redistributed.
+// `restore_by_copy`: where none of that is needed, checks and copies the backup.
 #include <algorithm>
 #include <deque>
 #include <limits>
@@ -13,19 +14,23 @@
 #include "core/nested.hpp"
 #include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/maintenance/backup_copy.hpp"
 #include "storage/maintenance/group_offsets.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/redistribution.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "storage/maintenance/view_writer.hpp"
+#include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/projection.hpp"
 #include "storage/tables/queries.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/schedule_marks.hpp"
 #include "storage/tables/stored_schema.hpp"
+#include "storage/tables/used_numbers.hpp"
 
 namespace crema::storage {
 
@@ -52,13 +57,13 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
     const auto offset = log.offset_of(*next);
     if (!raw.intact())
       refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so what is later cannot be told");
-    const auto record = decode_body(raw.sequence, raw.partition, raw.body, types);
+    const auto record = decode_head(raw.sequence, raw.body, types);
     earliest_ms = std::min(earliest_ms, record.at.ms);
     latest_ms = std::max(latest_ms, record.at.ms);
     if (record.at.ms <= time.ms) {
       if (!inside) ends.emplace_back();
       inside = true;
-      ends.back() = {offset + (record.width() - 1) * from.size(), record.at};
+      ends.back() = {offset + (std::max(record.events, 1U) - 1) * from.size(), record.at};
     } else if (record.at.ms > time.ms + jitter_ms) {
       inside = false;
     }
@@ -92,7 +97,7 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-constexpr std::size_t batch_records = 5000;  // written by one transaction; bounds the memory too
+constexpr std::size_t batch_records = 2048;  // written by one transaction; bounds the memory too
 
 void check_empty(const store& to) {
   const auto now = to.read();
@@ -213,33 +218,53 @@ class respelling {
   std::map<std::pair<std::uint16_t, std::uint64_t>, merged> merged_;
 };
 
-// Replays records into `to`, deriving again what a live step derives.
+// Replays records into `to`, deriving again what a live step derives. One pipeline stage writes them with their rows, others the views.
 class replay {
  public:
-  replay(store& to, const system_declaration& system) : to_(to), system_(system), journal_(to, system) {}
+  replay(store& to, const system_declaration& system, const job_options& job)
+      : to_(to), system_(system), journal_(to, system), used_(system.contexts.size()), views_(to, writing_, system, job), stage_(job) {}
 
-  /// `stored_body`: that of the record, if it can stay as it is.
-  void take(journal_record record, std::optional<std::string_view> stored_body = {}) {
-    commit_item item;
-    item.body = stored_body ? std::string(*stored_body) : encode_body(record, journal_.types());
-    if ((!record.events.empty() || record.idempotency) && !system_.contexts[record.subject.context].is_removed) derive(item, record);
-    end_ = std::max(end_, record.sequence + record.width());
-    item.record = std::make_shared<journal_record>(std::move(record));
-    batch_.push_back(std::move(item));
-    if (batch_.size() == batch_records) flush();
+  void take(batched_record r) {
+    end_ = std::max(end_, r.record->sequence + r.record->width());
+    taken_.push_back(std::move(r));
+    if (taken_.size() == record_batch_size) pass_on();
   }
 
   /// The first sequence that it has nothing for.
   std::uint64_t end() const noexcept { return end_; }
 
+  /// Returns what view_writer::finish() does.
+  std::optional<std::string> finish() {
+    pass_on();
+    stage_.post([this] { flush(); });
+    stage_.wait();
+    return views_.finish();
+  }
+
+ private:
+  void pass_on() {
+    const auto records = std::make_shared<record_batch>(std::exchange(taken_, {}));
+    taken_.reserve(record_batch_size);
+    views_.take(records);
+    stage_.post([this, records] {
+      for (auto& r : *records) add(r.record, std::move(r.body));
+    });
+  }
+
+  void add(const std::shared_ptr<journal_record>& r, std::string stored_body) {
+    auto& item = batch_.emplace_back();
+    item.record = r;
+    item.body = stored_body.empty() ? encode_body(*r, journal_.types()) : std::move(stored_body);
+    if ((!r->events.empty() || r->idempotency) && !system_.contexts[r->subject.context].is_removed) derive(item, *r);
+    if (batch_.size() == batch_records) flush();
+  }
+
   void flush() {
-    if (batch_.empty()) return;
-    journal_.write(batch_);
+    if (const std::lock_guard lock(writing_); !batch_.empty()) journal_.write(batch_);
     batch_.clear();
     touched_.clear();
   }
 
- private:
   struct aggregate {
     value state;
     std::uint64_t version = 0;
@@ -258,13 +283,15 @@ class replay {
     const auto [at, fresh] = touched_.try_emplace({context.index, id});
     auto& a = at->second;
     if (!fresh) return a;
-    const auto now = to_.read();
-    if (auto row = read_row(*now, *context.state, context.resource->id, id))
-      a = {std::move(row->row), row->version, false, row->created};
-    else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
-      a = {std::move(archived->row), archived->version, true, archived->created};
-    else
-      a.state = value(*context.state, context.state->make());
+    if (used_[context.index].may_have(id)) {
+      const auto now = to_.read();
+      if (auto row = read_row(*now, *context.state, context.resource->id, id))
+        a = {std::move(row->row), row->version, false, row->created};
+      else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
+        a = {std::move(archived->row), archived->version, true, archived->created};
+    }
+    used_[context.index].add(id);
+    if (!a.state) a.state = value(*context.state, context.state->make());
     return a;
   }
 
@@ -286,44 +313,76 @@ class replay {
   journal_writer journal_;
   const bool keeps_times_ = keeps_creation_times(*to_.read());
   std::vector<commit_item> batch_;
+  boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
+  std::vector<used_numbers> used_;                                                         // by context
+  record_batch taken_;  // this and end_ are the caller's, all above is the stage's
   std::uint64_t end_ = 1;
-  std::map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
+  std::mutex writing_;
+  view_writer views_;
+  pipeline_stage stage_;
 };
 
-// Calls visit(record, its body, its shard) for each up to the target, having followed the chains.
-template <class Visit>
-restore_report walk(const data_source& from, const system_declaration& system, const restore_target& upto, const progress_handler& progress,
-                    const std::string& doing, Visit visit) {
-  restore_report report;
-  const auto types = catalog_of_source(*from.front()->read(), system);
-  const auto partitions = partitions_of(*from.front());
-  std::vector<std::uint64_t> checksums(from.size());  // of the last record, by shard
-  merged_log log(from);
-  while (const auto next = log.next()) {
+// One pass over the records up to the target: follows their chains of checksums, and counts them.
+class checked_log {
+ public:
+  checked_log(const data_source& from, const restore_target& upto, const job_options& job, const std::string& doing)
+      : upto_(upto),
+        partitions_(partitions_of(*from.front())),
+        checksums_(from.size()),
+        log_(from),
+        progress_(job, doing, upto.sequence ? *upto.sequence + 1 : log_.end_offset()) {}
+
+  std::optional<merged_log::entry> next() {
+    const auto next = log_.next();
+    if (!next || (upto_.sequence && log_.offset_of(*next) > *upto_.sequence)) return std::nullopt;
     const auto& [shard, raw] = *next;
-    if (upto.sequence && log.offset_of(*next) > *upto.sequence) break;
-    if (raw.partition >= partitions) refuse_record(raw.sequence, "is of a partition that there is not");
-    if (!raw.intact() || raw.previous_checksum != checksums[shard])
+    if (raw.partition >= partitions_) refuse_record(raw.sequence, "is of a partition that there is not");
+    if (!raw.intact() || raw.previous_checksum != checksums_[shard])
       refuse_record(raw.sequence, "is damaged or does not follow the one before it");
-    checksums[shard] = raw.checksum;
-    auto record = decode_body(raw.sequence, raw.partition, raw.body, types);
-    report.last_offset = log.offset_of(*next) + (record.width() - 1) * from.size();
-    report.last_time = record.at;
-    ++report.records_of[context_name(system, record.subject.context)];
-    visit(record, raw.body, shard);
-    if (++report.records % progress_every == 0) progress(doing, report.records);
+    checksums_[shard] = raw.checksum;
+    progress_.reach(log_.offset_of(*next));
+    return next;
   }
-  return report;
+
+  std::uint64_t last_checksum(shard_id shard) const { return checksums_[shard]; }
+
+  void count(const journal_record& r, shard_id shard) {
+    ++report_.records;
+    ++records_of_[r.subject.context];
+    report_.last_offset = (r.sequence + r.width() - 1) * checksums_.size() + shard;
+    report_.last_time = r.at;
+  }
+
+  restore_report report(const system_declaration& system) {
+    for (const auto& [context, records] : records_of_) report_.records_of[context_name(system, context)] = records;
+    return report_;
+  }
+
+ private:
+  const restore_target& upto_;
+  const std::uint16_t partitions_;
+  std::vector<std::uint64_t> checksums_;  // of the last record, by shard
+  merged_log log_;
+  progress_meter progress_;
+  std::map<std::uint16_t, std::uint64_t> records_of_;
+  restore_report report_;
+};
+
+// A node that begins to read phone numbers by a country notes the other spellings that its rows have, and stores no new ones.
+bool may_need_respelling(const data_source& from, const system_declaration& system) {
+  return !system.formats.country.empty() && std::ranges::any_of(from, [&](const store* s) {
+    const auto now = s->read();
+    return country_of(*now) != system.formats.country || has_other_spellings(*now);
+  });
 }
 
 // All come equally far: what one shard has alone would be left out of the next restore.
-void finish_equally(std::deque<replay>& shards, timestamp at) {
+void end_equally(std::deque<replay>& shards, timestamp at) {
   journal_record last;
   last.at = at;
   for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
   for (auto& s : shards)
-    if (s.end() <= last.sequence) s.take(last);
-  for (auto& s : shards) s.flush();
+    if (s.end() <= last.sequence) s.take({std::make_shared<journal_record>(last)});
 }
 
 std::uint64_t highest_number(const data_source& from, std::string_view key) {
@@ -348,15 +407,15 @@ std::uint64_t events_behind_cut(const data_source& from, const type_catalog& typ
 // All of a restore but the writing of records, so that a dry run reports the same.
 class conversion {
  public:
-  /// Gets each record with its new shard, and its stored body unless the record has changed.
-  using writer = std::function<void(journal_record, std::optional<std::string_view>, shard_id)>;
+  /// Gets each record with its new shard.
+  using writer = std::function<void(batched_record)>;
 
-  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards,
-             const progress_handler& progress, eraser* forgets)
-      : from_(from), system_(system), upto_(upto), progress_(progress), forgets_(forgets), spellings_(system) {
+  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job,
+             eraser* forgets)
+      : from_(from), system_(system), upto_(upto), job_(job), forgets_(forgets), spellings_(system) {
     check_source(from, system);
     old_types_ = catalog_of_source(*from.front()->read(), system);
-    if (forgets != nullptr || !system.formats.country.empty()) survey();
+    if (forgets != nullptr || may_need_respelling(from, system)) survey();
     change_ = {static_cast<shard_id>(from.size()), shards,
                spellings_.spellings() > 0 || is_placed_otherwise(*from.front()->read(), system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
@@ -365,38 +424,57 @@ class conversion {
 
   /// Once. `doing` is what the progress of the last pass is called.
   restore_report run(const std::string& doing, const writer& write) {
-    const auto give = [&](journal_record r, std::optional<std::string_view> body, shard_id shard) {
+    const auto give = [&](batched_record one) {
+      const auto& r = *one.record;
+      const auto shard = one.shard;
       groups_->take_new(r, shard);
       dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
       for (const auto& m : r.messages)
         if (m.call && m.call->request.method.empty()) erased_calls_.emplace(std::pair(shard, m.ref.id), m.call->key);
       if (!erased_calls_.empty())
         for (const auto& ref : r.consumed) erased_calls_.erase({shard, ref.id});
-      write(std::move(r), body, shard);
+      write(std::move(one));
     };
     if (change_.moves()) {
       const auto read_all = [&](const record_taker& take, bool is_last) {
-        read(is_last ? doing : looking, is_last, [&](journal_record r, auto, shard_id shard) { take(std::move(r), shard); });
+        read(is_last ? doing : looking, is_last, [&](const batched_record& one) { take(std::move(*one.record), one.shard); });
       };
       homes_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
         spellings_.merge(r);
-        give(std::move(r), std::nullopt, shard);
+        give({std::make_shared<journal_record>(std::move(r)), {}, shard});
       });
     } else {
       read(doing, true, give);
     }
-    report_.respelled = spellings_.spellings();
-    for (const auto& c : system_.contexts)
-      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
-        report_.stopped.push_back(c.name);
-    for (const auto& c : system_.contexts)
-      if (c.service) report_.paused.push_back(c.name);
-    list_lost_events();
-    list_other_losses();
+    complete_report();
+    if (highest_number(from_, forgotten_key()) > 0)
+      report_.not_kept.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
     return report_;
   }
 
-  /// After run(). What does not follow from the records: where old numbers live, that none is allocated twice, which contexts are
+  /// In place of run(), for records that are copied as they are. It decodes only their heads.
+  restore_report check(const std::string& doing) {
+    checked_log log(from_, upto_, job_, doing);
+    for (journal_record r; const auto next = log.next();) {
+      const auto head = decode_head(next->raw.sequence, next->raw.body, old_types_);
+      r.sequence = head.sequence;
+      r.at = head.at;
+      r.subject.context = head.context;
+      r.subject.id = head.id;
+      r.events.resize(head.events);
+      log.count(r, next->shard);
+      groups_->take_old(r, next->shard);
+      groups_->take_new(r, next->shard);
+    }
+    for (shard_id s = 0; s < from_.size(); ++s)
+      if (log.last_checksum(s) != read_chain_end(*from_[s]->read()).checksum)
+        refuse_record(log.report(system_).last_offset + 1, "is missing at the end of the journal");
+    report_ = log.report(system_);
+    complete_report();
+    return report_;
+  }
+
+  /// After either. What does not follow from the records: where old numbers live, that none is allocated twice, which contexts are
   /// stopped, the offsets of consumer groups, how far schedules have come, and that this is a restore.
   void write_notes(store& to, shard_id shard, timestamp now) const {
     const auto tx = to.write();
@@ -420,7 +498,7 @@ class conversion {
     tx->commit();
   }
 
-  static constexpr const char* looking = "records looked at";
+  static constexpr const char* looking = "reading the journal";
 
  private:
   // The journal has the due times that were sent. This adds when a schedule began, or last had no command.
@@ -435,24 +513,48 @@ class conversion {
     }
   }
 
+  void complete_report() {
+    report_.respelled = spellings_.spellings();
+    for (const auto& c : system_.contexts)
+      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
+        report_.stopped.push_back(c.name);
+    for (const auto& c : system_.contexts)
+      if (c.service) report_.paused.push_back(c.name);
+    list_lost_events();
+    list_other_losses();
+  }
+
+  restore_report walk(const std::string& doing, const writer& visit) const {
+    checked_log log(from_, upto_, job_, doing);
+    const auto next = [&] { return log.next(); };
+    decode_records(old_types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
+      for (auto& one : *batch) {
+        log.count(*one.decoded(), one.shard);
+        visit(std::move(one));
+      }
+    });
+    return log.report(system_);
+  }
+
   // Finds what has to be changed on the way.
   void survey() {
-    walk(from_, system_, upto_, progress_, looking, [&](journal_record& record, std::string_view, shard_id) {
-      spellings_.look(record);
-      spellings_.respell(record);
-      if (forgets_ != nullptr) forgets_->look(record);
+    walk(looking, [&](const batched_record& one) {
+      spellings_.look(*one.record);
+      spellings_.respell(*one.record);
+      if (forgets_ != nullptr) forgets_->look(*one.record);
     });
     if (forgets_ != nullptr) forgets_->require_found();
   }
 
   void read(const std::string& doing, bool is_last, const writer& take) {
-    report_ = walk(from_, system_, upto_, progress_, doing, [&](journal_record& r, std::string_view body, shard_id shard) {
-      if (is_last) groups_->take_old(r, shard);
+    report_ = walk(doing, [&](batched_record one) {
+      auto& r = *one.record;
+      if (is_last) groups_->take_old(r, one.shard);
       spellings_.respell(r);
       if (forgets_ != nullptr) forgets_->erase(r);  // before it is placed: a pseudonym has another lane
       // A stored body may have personal data in fields that were removed since. Encoding it again drops them.
-      const bool changed = keep_notification_ids(r, histories_[shard]) || forgets_ != nullptr;
-      take(std::move(r), changed ? std::nullopt : std::optional(body), shard);
+      if (keep_notification_ids(r, histories_[one.shard]) || forgets_ != nullptr) one.body.clear();
+      take(std::move(one));
     });
   }
 
@@ -471,8 +573,6 @@ class conversion {
     auto& all = report_.not_kept;
     all.emplace_back("the history: members of groups join again, and a reader that keeps its own place has to begin again");
     for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
-    if (highest_number(from_, forgotten_key()) > 0)
-      all.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
     for (const auto& [place, key] : erased_calls_)
       all.push_back("the request of the call with the key " + key + ", which names a forgotten person: its result will be unknown");
     if (!change_.moves()) return;
@@ -486,7 +586,7 @@ class conversion {
   const data_source& from_;
   const system_declaration& system_;
   const restore_target& upto_;
-  const progress_handler& progress_;
+  const job_options& job_;
   eraser* const forgets_;
   type_catalog old_types_;
   respelling spellings_;
@@ -498,6 +598,48 @@ class conversion {
   std::map<std::pair<shard_id, message_id>, std::string> erased_calls_;  // that still wait, with their keys
   restore_report report_;
 };
+
+// Throws needs_replay where a replay would lead to other data than these.
+void require_nothing_to_change(const data_source& from, const system_declaration& system) {
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
+    if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is of another version of the system");
+    if (being_made(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
+    if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("shards recorded events while they were copied");
+  }
+  if (may_need_respelling(from, system)) throw needs_replay("phone numbers may have to be rewritten");
+}
+
+// Reading a value compares its checksum.
+void check_values_beside_the_journal(const data_source& from) {
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    (void)now->count(table::index);  // reads each block without unpacking it
+    for (std::size_t i = 0; i < table_count; ++i)
+      if (const auto t = static_cast<table>(i); t != table::journal && t != table::index)
+        for (const auto at = now->open(t); at->next();) (void)at->value();
+  }
+}
+
+// A replay reads little but the journal, and refuses the backup if that little is damaged.
+void replay_if_damaged(const std::function<void()>& step) try { step(); } catch (const storage_error& e) {
+  if (e.code() != storage_errc::corrupt && e.code() != storage_errc::format) throw;
+  const std::string what = e.what();
+  throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));  // without the advice to restore
+}
+
+// Also drops the notes that a replay would not have, or writes anew.
+void begin_restored_history(store& copy, std::uint64_t history) {
+  const auto tx = copy.write();
+  begin_history(*tx, history);
+  for (const auto prefix : std::initializer_list<std::string_view>{feed_notes_prefix, "paused:", "reference/", "restored"}) {
+    const auto at = tx->open(table::meta);
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+      tx->erase(table::meta, std::string(at->key()));
+  }
+  tx->commit();
+}
 
 }  // namespace
 
@@ -533,15 +675,15 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 }
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
-                            const progress_handler& progress, eraser* forgets, shard_id shards) {
-  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, progress, forgets);
-  return records.run(conversion::looking, [](const journal_record&, auto, shard_id) {});
+                            const job_options& job, eraser* forgets, shard_id shards) {
+  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, job, forgets);
+  return records.run(conversion::looking, [](const batched_record&) {});
 }
 
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const progress_handler& progress, eraser* forgets, timestamp now) {
+                       const restore_target& resolved, const job_options& job, eraser* forgets, timestamp now) {
   for (const auto* const s : to) check_empty(*s);
-  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), progress, forgets);
+  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job, forgets);
   const auto partitions = partitions_of(*from.front());
   const auto shards = static_cast<shard_id>(to.size());
   for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
@@ -550,24 +692,57 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   for (auto* const s : to) {
     inherit_creation_times(*s, *from.front()->read());
     keep_currency(*s, currency_of(*from.front()->read()));
-    into.emplace_back(*s, system);
+    into.emplace_back(*s, system, job);
   }
-  auto report = records.run("records restored", [&](journal_record r, std::optional<std::string_view> unchanged, shard_id shard) {
-    into[shard].take(std::move(r), unchanged);
+  auto report = records.run("replaying", [&](batched_record r) {
+    auto& shard = into[r.shard];
+    shard.take(std::move(r));
   });
-  finish_equally(into, report.last_time);
+  end_equally(into, report.last_time);
+  std::optional<std::string> view_failure;
+  for (auto& shard : into)
+    if (auto failure = shard.finish()) view_failure = std::move(failure);
   for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
   if (shards > 1) {
     homes::write_list(to, system);
     copy_reference_parts(to, system);
   }
   for (auto* const s : to) {
-    note_spellings(*s, system);
-    begin_making(*s, making::views);  // the rest of it is there
-    rebuild_views(*s, system, [&](std::uint64_t done) {
-      if (done % progress_every == 0) progress("records taken into the views", done);
-    });
+    if (!resolved.sequence && system.formats.parse && !may_need_respelling(from, system))
+      note_country(*s, system.formats.country);  // these are the source's rows, so they need not be read again
+    else
+      note_spellings(*s, system);
+    end_making(*s);
   }
+  if (view_failure) throw std::runtime_error(*view_failure);
+  return report;
+}
+
+restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
+                               const std::vector<std::filesystem::path>& to, const node_store_options& options,
+                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now) {
+  check_source(from, system);
+  replay_if_damaged([&] { require_nothing_to_change(from, system); });
+  const restore_target everything;
+  conversion records(from, system, everything, static_cast<shard_id>(from.size()), job, nullptr);
+  backup_copy files(to, options, job);
+  pipeline_stage values(job);
+  replay_if_damaged([&] {
+    values.post([&] { check_values_beside_the_journal(from); });
+    files.start(backup);
+  });
+  auto report = records.check("checking the backup");
+  replay_if_damaged([&] {
+    values.wait();
+    files.wait(job);
+  });
+  const auto copies = files.finish();
+  for (shard_id s = 0; s < copies.size(); ++s) {
+    begin_restored_history(*copies[s], new_history + s);
+    records.write_notes(*copies[s], s, now);
+  }
+  if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
+  for (const auto& s : copies) end_making(*s);
   return report;
 }
 

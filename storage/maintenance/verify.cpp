@@ -1,9 +1,11 @@
-// `verify`: one walk through the journal feeds all checks; those that compare rows are in verify_rows.cpp. Also the reports
-// of `verify` and `restore` as text.
+// `verify`: one walk through the journal feeds all checks. Those of rows, views and indexes (verify_*.cpp) run on threads of their own.
+// Also the reports of `verify` and `restore` as text.
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <chrono>
-#include <iostream>
+#include <deque>
 #include <map>
 #include <set>
 
@@ -11,10 +13,12 @@
 #include "core/book_sums.hpp"
 #include "core/codec.hpp"
 #include "core/json.hpp"
+#include "storage/maintenance/pipeline_stage.hpp"
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/record_batch.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/projection.hpp"
 #include "storage/tables/schedule_marks.hpp"
 
 namespace crema::storage {
@@ -252,7 +256,7 @@ class log_check {
   const verify_scope& in_;
   const bool is_one_of_several_;  // shards: others may have what lies between two records
   // What is outstanding.
-  std::set<outbox_ref> outbox_;
+  boost::unordered_flat_set<outbox_ref> outbox_;
   std::set<std::pair<std::int64_t, message_id>> timers_;  // due, and name
   std::set<std::uint64_t> dead_letters_;
   std::map<std::uint16_t, std::uint64_t> highest_;                    // number seen, by context
@@ -316,50 +320,142 @@ class books_check {
   bool given_up_ = false;           // some message
 };
 
-// Visits each record that can be read. `chain`: of the first walk, which alone reports those that cannot.
-template <class Visit>
-void walk_journal(const verify_scope& in, const progress_handler& progress, const std::string& doing, chain_check* chain, Visit visit) {
+// Gives `take` the records that can be read. `chain`: of the first walk, which alone reports those that cannot.
+void walk_journal(const verify_scope& in, const job_options& job, const std::string& doing, chain_check* chain,
+                  const std::function<void(const std::shared_ptr<const record_batch>&)>& take) {
+  std::uint64_t end = 0;
+  try {
+    end = next_sequence(in.now);
+  } catch (const std::runtime_error&) {}  // log_check reports it
+  progress_meter progress(job, doing, end);
   journal_reader log(in.now, 0);
-  const auto next_readable = [&] {
+  const auto next_readable = [&]() -> std::optional<merged_log::entry> {
     for (;;) try {
-        return log.next();
+        const auto raw = log.next();
+        if (!raw) return std::nullopt;
+        progress.reach(raw->sequence);
+        if (chain != nullptr) chain->take(*raw);
+        return merged_log::entry{0, *raw};
       } catch (const storage_error& e) {
         if (e.code() != storage_errc::corrupt) throw;
         if (chain != nullptr) in.fault(e.what());
       }
   };
-  for (std::uint64_t done = 0; const auto raw = next_readable();) {
-    if (++done % progress_every == 0) progress(doing, done);
-    if (chain != nullptr) chain->take(*raw);
-    std::shared_ptr<const journal_record> record;
-    try {
-      record = std::make_shared<const journal_record>(decode_body(raw->sequence, raw->partition, raw->body, in.types));
-    } catch (const std::exception& e) {
-      if (chain != nullptr) in.fault(place_of(*raw) + " cannot be decoded: " + e.what() + ".");
-    }
-    if (record) visit(record);
-  }
+  decode_records(in.types, job, next_readable, [&](const std::shared_ptr<record_batch>& batch) {
+    for (const auto& r : *batch) try {
+        (void)r.decoded();
+      } catch (const std::exception& e) {
+        if (chain != nullptr) in.fault(place_of(r) + " cannot be decoded: " + e.what() + ".");
+      }
+    std::erase_if(*batch, [](const batched_record& r) { return !r.record; });
+    take(batch);
+  });
 }
 
-void first_walk(const verify_scope& in, const progress_handler& progress, rows_check& aggregates) {
+// The checks of aggregates, views and the index, spread over pipeline stages.
+class parallel_checks {
+ public:
+  parallel_checks(const store& s, const verify_scope& in, const job_options& job, std::size_t aggregates_max) : in_(in) {
+    const auto add_part = [&]() -> part& { return parts_.emplace_back(job.cores > 1 ? s.read() : nullptr, in, job); };
+    const auto bits = static_cast<unsigned>(std::countr_zero(std::bit_ceil((job.cores + 1) / 2)));
+    for (std::size_t share = 0; share < std::size_t{1} << bits; ++share) {
+      auto& p = add_part();
+      p.checks.push_back(make_aggregates_check(p.in, aggregates_max >> bits, bits, share));
+    }
+    const auto first_of_views = parts_.size();
+    for (const auto& v : in.system.views)
+      if (in.is_compared(v))
+        in.guarded([&] {
+          const auto checkpoint = in.now.get(table::meta, checkpoint_key(v.resource.id.id));
+          const auto position = checkpoint ? wire::reader(*checkpoint).varint() : 0;
+          auto& p = positions_.size() < job.cores ? add_part() : parts_[first_of_views + positions_.size() % job.cores];
+          p.checks.push_back(make_view_check(p.in, v, position));
+          positions_.emplace_back(&v, position);
+        });
+    auto& scanner = add_part();
+    scanner.stage.post([this, &scanner] { scanner.in.guarded([&] { index_ = scan_index(scanner.in); }); });
+  }
+
+  bool is_ahead_of_a_view(const journal_record& r) const {
+    for (const auto& [view, position] : positions_)
+      for (const auto& e : r.events)
+        if (r.sequence >= position && view->projection_of(e.type()) != nullptr) return true;
+    return false;
+  }
+
+  void take(const std::shared_ptr<const record_batch>& batch) {
+    // Converted once: threads that copy the same pointers contend for their counts.
+    const auto records = std::make_shared<std::vector<std::shared_ptr<const journal_record>>>();
+    for (const auto& r : *batch) records->push_back(r.record);
+    for (auto& p : parts_)
+      if (!p.checks.empty())
+        p.stage.post([&p, records] {
+          for (const auto& r : *records)
+            for (const auto& check : p.checks) check->take(r);
+        });
+  }
+
+  // True: some need another one.
+  bool finish_walk() {
+    for (auto& p : parts_) p.stage.post([&p] { std::erase_if(p.checks, [](const auto& check) { return !check->finish(); }); });
+    for (auto& p : parts_) p.stage.wait();
+    return std::ranges::any_of(parts_, [](const part& p) { return !p.checks.empty(); });
+  }
+
+  void finish() {
+    for (const auto& p : parts_) {
+      for (const auto& text : p.report.faults) in_.fault(text);
+      in_.report.faults_total += p.report.faults_total - p.report.faults.size();
+      for (const auto n : {&verify_report::aggregates, &verify_report::rows, &verify_report::view_rows, &verify_report::index_entries})
+        in_.report.*n += p.report.*n;
+      for (const auto n :
+           {&derived_totals::state_rows, &derived_totals::aggregate_keys, &derived_totals::idempotency_keys, &derived_totals::index_digest})
+        in_.totals.*n += p.totals.*n;
+      for (const auto& [context, rows] : p.totals.collection_rows) in_.totals.collection_rows[context] += rows;
+    }
+    check_totals(in_);
+    in_.guarded([&] {
+      if (index_) check_index(in_, *index_);
+    });
+  }
+
+ private:
+  struct part {
+    part(std::unique_ptr<snapshot> own, const verify_scope& all, const job_options& job)
+        : now(std::move(own)), in{now ? *now : all.now, all.system, all.types, all.partitions, report, totals, all.builds}, stage(job) {}
+
+    const std::unique_ptr<snapshot> now;  // two threads never read one snapshot at the same time
+    verify_report report;
+    derived_totals totals;
+    const verify_scope in;
+    std::vector<std::unique_ptr<rows_check>> checks;
+    pipeline_stage stage;
+  };
+
+  const verify_scope& in_;
+  std::vector<std::pair<const view_declaration*, std::uint64_t>> positions_;
+  std::optional<stored_index> index_;  // nothing: it cannot be read
+  std::deque<part> parts_;
+};
+
+void first_walk(const verify_scope& in, const job_options& job, parallel_checks& rows, books_check& books) {
   chain_check chain(in);
   log_check messages(in);
-  const auto views = make_view_check(in);
-  books_check books(in);
   clock_check times(in);
-  walk_journal(in, progress, "records checked", &chain, [&](const std::shared_ptr<const journal_record>& record) {
-    in.report.events += record->events.size();
-    in.report.last_offset = record->sequence + record->width() - 1;
-    aggregates.take(record);
-    messages.take(*record);
-    books.take(*record);
-    times.take(*record);
-    views->take(record);
+  walk_journal(in, job, "verifying", &chain, [&](const std::shared_ptr<const record_batch>& batch) {
+    rows.take(batch);
+    for (const auto& one : *batch) {
+      const auto& r = *one.record;
+      in.report.events += r.events.size();
+      in.report.last_offset = r.sequence + r.width() - 1;
+      if (rows.is_ahead_of_a_view(r)) ++in.report.view_records_behind;
+      messages.take(r);
+      books.take(r);
+      times.take(r);
+    }
   });
   chain.finish();
   messages.finish();
-  views->finish();
-  books.finish();
 }
 
 // Of tables that nothing else reads to the end.
@@ -409,16 +505,12 @@ void append_list(std::string& out, std::string_view name, const std::vector<std:
 std::string advice_on(const verify_report& report) {
   if (report.clean() || !report.advice.empty()) return report.advice;
   return with_program_name(
-      "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore' from a backup or from this directory");
+      "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore --replay' from a backup or from this directory");
 }
 
 }  // namespace
 
-void progress_to_stderr(const std::string& what, std::uint64_t done) {
-  std::cerr << program_name() << ": " << what << ": " << done << '\n';
-}
-
-verify_report verify(const store& s, const system_declaration& system, const progress_handler& progress, std::size_t aggregates_max) {
+verify_report verify(const store& s, const system_declaration& system, const job_options& job, std::size_t aggregates_max) {
   const auto began = std::chrono::steady_clock::now();
   verify_report report;
   const auto partitions = partitions_of(s);
@@ -431,22 +523,21 @@ verify_report verify(const store& s, const system_declaration& system, const pro
   if (being_made(*now) == making::views)
     in.fault(with_program_name("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'."));
   check_every_value(in);
-  const auto aggregates = make_aggregates_check(in, aggregates_max);
-  in.guarded([&] { first_walk(in, progress, *aggregates); });
-  const auto take = [&](const auto& record) { aggregates->take(record); };
-  while (aggregates->finish())
-    in.guarded([&] { walk_journal(in, progress, "records read again, for the aggregates that were put off", nullptr, take); });
-  check_totals(in);
+  parallel_checks rows(s, in, job, aggregates_max);
+  books_check books(in);
+  in.guarded([&] { first_walk(in, job, rows, books); });
+  while (rows.finish_walk())
+    in.guarded([&] { walk_journal(in, job, "verifying more aggregates", nullptr, [&](const auto& batch) { rows.take(batch); }); });
+  rows.finish();
+  in.guarded([&] { books.finish(); });
   report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   return report;
 }
 
-verify_report rebuild_and_verify(store& s, const system_declaration& system, const progress_handler& progress) {
+verify_report rebuild_and_verify(store& s, const system_declaration& system, const job_options& job) {
   check_format(*s.read(), system);
-  rebuild_views(s, system, [&](std::uint64_t done) {
-    if (done % progress_every == 0) progress("records taken into the views", done);
-  });
-  return verify(s, system, progress);
+  rebuild_views(s, system, job);
+  return verify(s, system, job);
 }
 
 void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report) {
@@ -457,10 +548,10 @@ void refuse_what_is_not_whole(const std::string& doubt, const verify_report& rep
                                             "directory with 'crema restore'."));
 }
 
-void check_whole(store& s, const system_declaration& system, const progress_handler& progress) {
+void check_whole(store& s, const system_declaration& system, const job_options& job) {
   const auto doubt = s.doubt();
   if (doubt.empty()) return;
-  const auto report = verify(s, system, progress);
+  const auto report = verify(s, system, job);
   if (!report.clean()) refuse_what_is_not_whole(doubt, report);
   s.accept();
 }

@@ -1,4 +1,4 @@
-// What verify.cpp and verify_rows.cpp share. Each check reads one snapshot, and adds what it finds to the report.
+// What the checks of `verify` share. Checks on different threads have different scopes, whose reports and totals are added up at the end.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,8 @@ namespace crema::storage {
 
 /// What the journal says that the derived tables hold.
 struct derived_totals {
-  std::uint64_t state_rows = 0, index_entries = 0, idempotency_keys = 0;
+  std::uint64_t state_rows = 0, aggregate_keys = 0, idempotency_keys = 0;
+  std::uint64_t index_digest = 0;                          ///< the sum of index_digest_of() over all rows
   std::map<std::uint16_t, std::uint64_t> collection_rows;  ///< by context
 };
 
@@ -37,6 +38,7 @@ struct verify_scope {
   bool is_obsolete(const derived_ref& what) const {
     return phase_of(what) == build_phase::clearing || phase_of(what) == build_phase::removing;
   }
+  bool is_compared(const view_declaration& v) const { return phase_of({v.resource.id}) && !is_obsolete({v.resource.id}); }
   /// Whether the finder's index must have the entries of this row by now.
   bool is_indexed(const derived_ref& finder, std::uint64_t id) const {
     if (phase_of(finder) != build_phase::filling) return phase_of(finder) == build_phase::complete;
@@ -67,6 +69,15 @@ std::string place_of(const Record& r) {
   return "record " + std::to_string(r.sequence) + " (partition " + std::to_string(r.partition) + ")";
 }
 
+/// Calls visit(number, cursor) for each stored row of the collection, guarded.
+template <class Visit>
+void for_each_row(const verify_scope& in, const resource_declaration& resource, Visit visit) {
+  const auto prefix = collection_prefix(resource.id);
+  const auto at = in.now.open(table_of(resource.id));
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+    in.guarded([&] { visit(tail_number(at->key()), *at); });
+}
+
 /// Makes rows again from the records in their order, and compares them with those that are stored.
 class rows_check {
  public:
@@ -75,13 +86,25 @@ class rows_check {
   /// Compares what is left. True: it needs another walk through the journal.
   virtual bool finish() = 0;
 };
-std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max);
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in);
+/// Of one of 2 ^ `share_bits` shares of the aggregates.
+std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits,
+                                                  std::size_t share);
+/// Records from `position` on are not in the view's rows yet.
+std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position);
 
 /// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
 void look_at_builds(verify_scope& in);
 
-/// Rows, index entries and keys that no record accounts for, and the counts of rows. After both of them.
+/// Rows and idempotency keys that no record accounts for, and the counts of rows. After the checks of rows.
 void check_totals(const verify_scope& in);
+
+/// The sum of the hashes of the row's index keys.
+std::uint64_t index_digest_of(const resource_declaration& resource, std::uint64_t id, const value& row);
+struct stored_index {
+  std::uint64_t digest = 0, aggregate_keys = 0;
+};
+stored_index scan_index(const verify_scope& in);
+/// After check_totals().
+void check_index(const verify_scope& in, const stored_index& stored);
 
 }  // namespace crema::storage

@@ -1,31 +1,28 @@
-// The checks of `verify` that make rows again from the journal: of aggregates, with their index entries and kept answers, and of views.
+// The check of `verify` that folds the aggregates again, and compares them with their rows, keys and kept answers.
 #include <algorithm>
-#include <unordered_map>
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "core/codec.hpp"
 #include "storage/maintenance/verify_parts.hpp"
-#include "storage/memory/memory_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
-#include "storage/tables/projection.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-// Aggregates folded from their records, and compared with their rows, index entries and kept answers.
-//
 // An aggregate is in memory from its first record to that which its row names as its last; then it is compared and let go. Where more
 // than `aggregates_max` are under way at once, half of them are left to another walk through the journal, by their hash.
 class aggregates_check final : public rows_check {
  public:
-  aggregates_check(const verify_scope& in, std::size_t aggregates_max) : in_(in), aggregates_max_(aggregates_max) {}
+  aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
+      : in_(in), aggregates_max_(aggregates_max), now_{share_bits, ending} {}
 
   void take(const std::shared_ptr<const journal_record>& record) override {
     const auto& r = *record;
     if (r.events.empty() && !r.idempotency) return;  // bookkeeping: it leaves the row as it is
     if (const auto& context = in_.system.contexts[r.subject.context]; context.state == nullptr) {
-      if (first_walk_ && !context.is_removed)
+      if (first_walk_ && now_.ending == 0 && !context.is_removed)
         in_.fault(place_of(r) + " names context '" + context.name + "', which has no aggregates in this system.");
       return;
     }
@@ -105,7 +102,7 @@ class aggregates_check final : public rows_check {
   void put_half_off(std::uint64_t at) {
     share other{now_.bits + 1, now_.ending | std::size_t{1} << now_.bits, std::max(now_.from, at + 1)};
     ++now_.bits;
-    std::erase_if(aggregates_, [&](const auto& a) { return other.has(name_hash{}(a.first)); });
+    erase_if(aggregates_, [&](const auto& a) { return other.has(name_hash{}(a.first)); });
     put_off_.push_back(other);
   }
 
@@ -123,6 +120,7 @@ class aggregates_check final : public rows_check {
   }
 
   void check_order(const aggregate& a, const journal_record& r) const {
+    if (r.previous == a.last && r.version == a.version + r.events.size()) return;
     const auto who = in_.name_of(r.subject.context, r.subject.id);
     if (r.previous != a.last)
       in_.fault(place_of(r) + " says that " + who + " wrote record " + std::to_string(r.previous) + " before it, but that was record " +
@@ -162,7 +160,8 @@ class aggregates_check final : public rows_check {
     const bool in_collection = a.version > 0 && !archived;
     ++in_.totals.state_rows;
     if (in_collection) ++in_.totals.collection_rows[who.first];
-    in_.guarded([&] { compare_indexes(context, who, a, state, in_collection); });
+    if (in_collection) in_.totals.index_digest += index_digest_of(*context.resource, who.second, state);
+    if (!a.key.empty() && a.version > 0) in_.guarded([&] { compare_key(who, unique_key(context.id, a.key)); });
 
     const auto bytes = in_.now.get(table::state, row_key(where, who.second));
     if (!bytes)
@@ -193,21 +192,11 @@ class aggregates_check final : public rows_check {
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
-  void compare_indexes(const context_declaration& context, const name& who, const aggregate& a, const value& state, bool in_collection) {
-    if (in_collection) {
-      for (const auto& key : index_keys(*context.resource, who.second, state)) {
-        const auto owner = owner_of(key);
-        const bool is_there = in_.now.get(table::index, key).has_value();
-        if (in_.is_obsolete(finder_of(owner)) || (!is_there && !in_.is_indexed(finder_of(owner), who.second))) continue;
-        ++in_.totals.index_entries;
-        if (!is_there)
-          in_.fault(in_.name_of(who.first, who.second) + " is missing from the index of '" +
-                    std::ranges::find(context.resource->finders, owner.finder, &finder_declaration::id)->name + "'.");
-      }
-    }
-    if (a.key.empty() || a.version == 0) return;
-    ++in_.totals.index_entries;
-    if (read_number(in_.now, table::index, unique_key(context.id, a.key)) != who.second)
+  // Not by get(), whose results stay in memory as long as the snapshot.
+  void compare_key(const name& who, const std::string& key) {
+    ++in_.totals.aggregate_keys;
+    const auto at = in_.now.open(table::index);
+    if (!at->seek_before(key + '\0') || at->key() != key || tail_number(at->value()) != who.second)
       in_.fault(in_.name_of(who.first, who.second) + " is not the one that is found under its key.");
   }
 
@@ -217,166 +206,7 @@ class aggregates_check final : public rows_check {
   bool first_walk_ = true;
   share now_;
   std::vector<share> put_off_;
-  std::unordered_map<name, aggregate, name_hash> aggregates_;
-};
-
-constexpr std::size_t records_per_write = 5000;
-
-// Whatever comes later is not in the view's rows yet.
-std::uint64_t position_of(const snapshot& s, const view_declaration& view) {
-  const auto bytes = s.get(table::meta, checkpoint_key(view.resource.id.id));
-  return bytes ? wire::reader(*bytes).varint() : 0;
-}
-
-bool concerns(const view_declaration& view, const journal_record& r) {
-  return std::ranges::any_of(r.events, [&](const value& e) { return view.projection_of(e.type()) != nullptr; });
-}
-
-using maybe_bytes = std::optional<std::string_view>;
-
-// Steps through what two stores hold below a prefix; `differ(key, made, kept)`, where one of them may be absent. Returns how many
-// are kept.
-template <class Differ>
-std::uint64_t walk_both(const verify_scope& in, cursor& made, cursor& kept, const std::string& prefix, Differ differ) {
-  const auto inside = [&](const cursor& c) { return c.key().starts_with(prefix); };
-  bool m = made.seek(prefix) && inside(made), k = kept.seek(prefix) && inside(kept);
-  std::uint64_t n = 0;
-  while (m || k) {
-    const auto order = !m ? 1 : !k ? -1 : made.key().compare(kept.key());
-    if (order < 0)
-      differ(made.key(), made.value(), maybe_bytes{});
-    else if (order > 0)
-      in.guarded([&] { differ(kept.key(), maybe_bytes{}, kept.value()); });
-    else
-      in.guarded([&] { differ(made.key(), made.value(), kept.value()); });
-    if (order >= 0) ++n;
-    if (order <= 0) m = made.next() && inside(made);
-    if (order >= 0) k = kept.next() && inside(kept);
-  }
-  return n;
-}
-
-// Only the fields: a view's row versions depend on how its changes were gathered into writes.
-bool same_fields(const record_type& type, std::string_view a, std::string_view b) {
-  const auto fields_of = [&](std::string_view bytes) { return encode_row({0, 0}, decode_row(type, 0, bytes).row); };
-  return fields_of(a) == fields_of(b);
-}
-
-// The views, made again in memory.
-class view_check final : public rows_check {
- public:
-  explicit view_check(const verify_scope& in) : in_(in), scratch_(make_memory_store({~0ULL})) {
-    {
-      const auto tx = scratch_->write();
-      put_shard_place(*tx, read_shard_place(in.now));  // views number their rows by it
-      tx->commit();
-    }
-    writer_ = std::make_unique<journal_writer>(*scratch_, in.system);
-    for (const auto& v : in.system.views)
-      if (const derived_ref view{v.resource.id}; in.phase_of(view) && !in.is_obsolete(view))
-        in.guarded([&] {
-          views_.push_back({&v, position_of(in.now, v), std::make_unique<projection>(std::vector{&v}, *scratch_, in.types)});
-        });
-  }
-
-  void take(const std::shared_ptr<const journal_record>& r) override {
-    bool is_behind = false;
-    for (auto& v : views_) {
-      if (r->sequence >= v.position) {
-        is_behind = is_behind || concerns(*v.declared, *r);
-        continue;
-      }
-      if (!v.made) continue;
-      try {
-        v.made->apply(r);
-      } catch (const std::exception& e) {
-        in_.fault("The view '" + v.declared->name + "' cannot take in " + place_of(*r) + " and was not compared: " + e.what() + ".");
-        v.made.reset();
-      }
-    }
-    if (is_behind) ++in_.report.view_records_behind;
-    if (++unwritten_ == records_per_write) write_down();
-  }
-
-  bool finish() override {
-    write_down();
-    for (const auto& v : views_)
-      if (v.made) in_.guarded([&] { compare(*v.declared); });
-    in_.guarded([&] { in_.totals.index_entries += compare_index(); });
-    return false;
-  }
-
- private:
-  struct one_view {
-    const view_declaration* declared;
-    std::uint64_t position;            // records from here on are not in its rows yet
-    std::unique_ptr<projection> made;  // empty: it could not take in a record, so there is nothing to compare
-  };
-
-  void write_down() {
-    unwritten_ = 0;
-    // All let go of what they read before anything is written: of a table that is being read, the store in memory makes a copy.
-    std::vector<commit_item> items;
-    for (auto& v : views_)
-      if (v.made)
-        if (auto item = v.made->take()) items.push_back(std::move(*item));
-    writer_->write(items);
-  }
-
-  void compare(const view_declaration& view) {
-    const auto where = view.resource.id;
-    const auto made = scratch_->read();
-    const auto of = [&](std::string_view key) { return "The view row " + view.name + "/" + std::to_string(tail_number(key)); };
-    const auto differ = [&](std::string_view key, maybe_bytes m, maybe_bytes k) {
-      if (!k) return in_.fault(of(key) + " is missing.");
-      if (!m) return in_.fault(of(key) + " is not what the journal leads to: there should be none.");
-      if (!same_fields(*view.resource.row, *m, *k)) in_.fault(of(key) + " is not what the journal leads to.");
-    };
-    in_.report.view_rows += walk_both(in_, *made->open(table::views), *in_.now.open(table::views), collection_prefix(where), differ);
-    for (const auto& key : {row_count_key(where), view_number_key(where.id)})
-      if (read_number(*made, table::meta, key).value_or(0) != read_number(in_.now, table::meta, key).value_or(0))
-        in_.fault("The number '" + key + "' of view '" + view.name + "' is not what the journal leads to.");
-  }
-
-  // Returns how many entries the views have, and the obsolete finders of contexts.
-  std::uint64_t compare_index() {
-    std::uint64_t entries = 0;
-    const auto made = scratch_->read();
-    const auto of = [&](const view_declaration& view, std::string_view key) {
-      return "The view row " + view.name + "/" + std::to_string(tail_number(key));
-    };
-    const auto kept = in_.now.open(table::index);
-    for (bool there = kept->seek({}); there; there = kept->next()) {
-      const auto owner = owner_of(kept->key());
-      if (owner.kind == 's' && in_.is_obsolete(finder_of(owner))) ++entries;
-      if (owner.kind != 'v') continue;
-      ++entries;
-      if (!in_.phase_of({{true, owner.collection}}))
-        in_.fault("A finder's index has an entry of a view that the system does not have.");
-      else if (const auto* const view = compared(owner); view != nullptr && !made->get(table::index, kept->key()))
-        in_.fault(of(*view, kept->key()) + " is in a finder's index where it does not belong.");
-    }
-    const auto expected = made->open(table::index);
-    for (bool there = expected->seek({}); there; there = expected->next()) {
-      const auto owner = owner_of(expected->key());
-      const auto* const view = compared(owner);
-      if (view != nullptr && in_.is_indexed(finder_of(owner), tail_number(expected->key())) && !in_.now.get(table::index, expected->key()))
-        in_.fault(of(*view, expected->key()) + " is missing from one of its finders' indexes.");
-    }
-    return entries;
-  }
-
-  // The view, if the entries of this finder are compared.
-  const view_declaration* compared(const index_owner& owner) const {
-    const auto at = std::ranges::find_if(views_, [&](const auto& v) { return v.declared->resource.id.id == owner.collection && v.made; });
-    return at == views_.end() || in_.is_obsolete(finder_of(owner)) ? nullptr : at->declared;
-  }
-
-  const verify_scope& in_;
-  std::unique_ptr<store> scratch_;
-  std::unique_ptr<journal_writer> writer_;
-  std::vector<one_view> views_;
-  std::size_t unwritten_ = 0;
+  boost::unordered_flat_map<name, aggregate, name_hash> aggregates_;
 };
 
 // The row's last record is there and is about it.
@@ -399,27 +229,6 @@ void name_strange_rows(const verify_scope& in) {
   }
 }
 
-// An entry of a finder must be one of those that its row makes.
-void name_strange_index_entries(const verify_scope& in) {
-  const auto at = in.now.open(table::index);
-  for (bool there = at->seek({}); there; there = at->next()) {
-    const auto owner = owner_of(at->key());
-    if (owner.kind != 's' || in.is_obsolete(finder_of(owner))) continue;
-    const auto found = std::ranges::find(in.system.contexts, owner.collection, &context_declaration::id);
-    if (found == in.system.contexts.end() || !found->resource) {
-      in.fault("A finder's index has an entry of a context that the system does not have.");
-      continue;
-    }
-    const auto& context = *found;
-    const auto here = context.resource->id;
-    const auto id = tail_number(at->key());
-    const auto row = in.now.get(table::state, row_key(here, id));
-    const auto keys = row ? index_keys(*context.resource, id, decode_row(*context.state, id, *row).row) : std::vector<std::string>{};
-    if (std::find(keys.begin(), keys.end(), at->key()) == keys.end())
-      in.fault("A finder's index has an entry of " + in.name_of(context.index, id) + " that its row does not make.");
-  }
-}
-
 // Nothing reads the rows, keys and answers of a removed context. They stay until a restore, and are not compared.
 void count_leftovers(const verify_scope& in) {
   const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
@@ -431,7 +240,7 @@ void count_leftovers(const verify_scope& in) {
   if (std::ranges::none_of(in.system.contexts, &context_declaration::is_removed)) return;
   count(table::state, in.totals.state_rows, [](const cursor& at) { return collection_of_row(at.key()); });
   count(table::idempotency, in.totals.idempotency_keys, [](const cursor& at) { return decode_idempotency(at.value()).context; });
-  count(table::index, in.totals.index_entries, [](const cursor& at) {
+  count(table::index, in.totals.aggregate_keys, [](const cursor& at) {
     const auto owner = owner_of(at.key());
     return owner.kind == 'k' ? std::optional(owner.collection) : std::nullopt;
   });
@@ -449,11 +258,10 @@ void check_row_counts(const verify_scope& in) {
 
 }  // namespace
 
-std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max) {
-  return std::make_unique<aggregates_check>(in, aggregates_max);
+std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits,
+                                                  std::size_t share) {
+  return std::make_unique<aggregates_check>(in, aggregates_max, share_bits, share);
 }
-
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in) { return std::make_unique<view_check>(in); }
 
 void look_at_builds(verify_scope& in) {
   const derived_catalog catalog(in.system);
@@ -487,10 +295,6 @@ void check_totals(const verify_scope& in) {
   };
   in.guarded([&] {
     if (count(table::state, totals.state_rows, "state rows") != totals.state_rows) name_strange_rows(in);
-  });
-  in.guarded([&] {
-    in.report.index_entries = count(table::index, totals.index_entries, "index entries");
-    if (in.report.index_entries != totals.index_entries) name_strange_index_entries(in);
   });
   in.guarded([&] { in.report.idempotency_keys = count(table::idempotency, totals.idempotency_keys, "idempotency keys"); });
 }

@@ -568,14 +568,16 @@ std::optional<std::string> find_in_block(std::string_view encoded, std::string_v
 }
 
 std::optional<found_entry> last_before_in_block(std::string_view encoded, std::string_view key) {
-  std::optional<found_entry> found;
-  entry_walk in(encoded);
-  while (in.next() && in.key() < key) {
-    if (!found) found.emplace();
-    found->key.assign(in.key());
-    found->value.assign(in.value());
+  char last_key[max_key_bytes];
+  std::size_t last_size = 0;
+  std::string last_value;
+  for (entry_walk in(encoded); in.next() && in.key() < key;) {
+    last_size = in.key().copy(last_key, max_key_bytes);
+    last_value.clear();
+    if (!in.value().empty()) last_value.append(in.value());
   }
-  return found;
+  if (last_size == 0) return std::nullopt;
+  return found_entry{{last_key, last_size}, std::move(last_value)};
 }
 
 std::uint64_t entries_in_block(std::string_view encoded) { return wire::reader(encoded).varint(); }

@@ -322,100 +322,6 @@ std::vector<const view_declaration*> views_of(const system_declaration& system, 
   return own;
 }
 
-namespace {
-
-void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
-  constexpr std::size_t chunk = 10000;  // keeps one transaction's dirty pages in memory bounded
-  for (std::string from;;) {
-    std::vector<std::string> keys;
-    {
-      const auto now = s.read();
-      const auto c = now->open(t);
-      for (bool there = c->seek(from); there && keys.size() < chunk; there = c->next()) {
-        from = std::string(c->key()) + '\0';
-        if (wanted(c->key())) keys.push_back(std::string(c->key()));
-      }
-      if (keys.empty()) return;
-    }
-    const auto tx = s.write();
-    for (const auto& k : keys) tx->erase(t, k);
-    tx->commit();
-  }
-}
-
-// Also of views that are no longer declared.
-bool is_key_of_a_view(std::string_view meta_key) {
-  for (auto key : {checkpoint_key({}), view_number_key({}), row_count_key({true}), derived_ref{{true}}.key()}) {
-    key.pop_back();  // the view's number
-    if (meta_key.starts_with(key)) return true;
-  }
-  return false;
-}
-
-void mark_complete(store& s, const std::vector<const view_declaration*>& views) {
-  const auto tx = s.write();
-  for (const auto* const v : views) {
-    const auto state = read_build_state(*tx, {v->resource.id}).value();
-    tx->put(table::meta, state.of.key(), state.entering(build_phase::complete).encode());
-  }
-  tx->commit();
-}
-
-void forget_views(store& s, const system_declaration& system) {
-  erase_all(s, table::views, [](std::string_view) { return true; });
-  erase_all(s, table::index, [](std::string_view key) { return owner_of(key).kind == 'v'; });
-  erase_all(s, table::meta, is_key_of_a_view);
-  const auto tx = s.write();
-  tx->erase(table::meta, books_key());  // counted anew at the next start
-  plan_builds(*tx, system);
-  tx->commit();
-}
-
-struct view_failed : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
-// Says which record it is on which a view throws.
-void take_in(projection& views, const context_declaration& context, const std::shared_ptr<const journal_record>& r) {
-  try {
-    views.apply(r);
-  } catch (const std::exception& e) {
-    throw view_failed("the views of '" + context.name + "' cannot take in record " + std::to_string(r->sequence) + " (" + e.what() +
-                      "); they stand before it now. Mend the projection, then rebuild again");
-  }
-}
-
-void project_everything(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress) {
-  constexpr std::uint64_t batch = 5000;
-  const auto types = system.catalog();
-  for (const auto& context : system.contexts) {
-    const auto own = views_of(system, context.index);
-    if (own.empty()) continue;
-    projection views(own, s, types);
-    std::uint64_t done = 0;
-    for (bool more = true; more;) {
-      {
-        const auto now = s.read();
-        journal_reader log(*now, views.position());
-        std::uint64_t n = 0;
-        std::optional<raw_record> raw;
-        while (n < batch && (raw = log.next())) {
-          if (raw->sequence < views.position()) continue;
-          take_in(views, context, std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types)));
-          ++n;
-        }
-        more = n == batch;
-        done += n;
-      }
-      if (auto item = views.take()) journal_writer(s, system).write({&*item, 1});
-      progress(done);
-    }
-    mark_complete(s, own);
-  }
-}
-
-}  // namespace
-
 projection::projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types)
     : store_(s), types_(types), changes_(std::make_unique<overlay>(s)) {
   add(views);
@@ -479,18 +385,6 @@ commit_item projection::take_with_checkpoint() {
   }
   changes_written_ = changes();
   return item;
-}
-
-void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress) {
-  begin_making(s, making::views);
-  forget_views(s, system);
-  try {
-    project_everything(s, system, progress);
-  } catch (const view_failed&) {  // every commit had the rows and the checkpoint up to which they reach
-    end_making(s);
-    throw;
-  }
-  end_making(s);
 }
 
 }  // namespace crema::storage

@@ -118,9 +118,4 @@ class projection {
   std::function<void(const journal_record&)> tell_;
 };
 
-/// Forgets every row and checkpoint of all views, then projects the whole journal again. The node must not be running.
-/// Until all is made, nothing else goes on from there (storage/tables/format.hpp: making). Where a view throws, a node goes on building
-/// the unfinished views from there. `progress(records done)` is called now and then.
-void rebuild_views(store& s, const system_declaration& system, const std::function<void(std::uint64_t)>& progress);
-
 }  // namespace crema::storage

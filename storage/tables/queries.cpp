@@ -21,9 +21,9 @@ namespace crema::storage {
 namespace {
 
 // FROZEN.
-constexpr std::string_view country_key = "country";
+constexpr std::string_view country_key = "country", spellings_key = "spelling/";
 std::string spellings_prefix(std::string_view country, std::string_view canonical) {
-  return std::string("spelling/").append(country).append("/").append(canonical).append("/");
+  return std::string(spellings_key).append(country).append("/").append(canonical).append("/");
 }
 
 constexpr std::uint32_t spellings_chunk = 5000;  // rows of one snapshot, notes of one transaction
@@ -140,6 +140,17 @@ bool read_stream(const snapshot& s, const type_catalog& types, const event_query
 }  // namespace
 
 std::optional<std::string> country_of(const snapshot& s) { return std::optional<std::string>(s.get(table::meta, country_key)); }
+
+bool has_other_spellings(const snapshot& s) {
+  const auto at = s.open(table::meta);
+  return at->seek(spellings_key) && at->key().starts_with(spellings_key);
+}
+
+void note_country(store& s, std::string_view country) {
+  const auto tx = s.write();
+  tx->put(table::meta, country_key, country);
+  tx->commit();
+}
 
 std::size_t note_spellings(store& s, const system_declaration& system) {
   if (!system.formats.parse || country_of(*s.read()) == system.formats.country) return 0;

@@ -37,6 +37,10 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
 
 /// The country by which the data's phone numbers were read last. Empty: they are as they were sent. Nothing: data of an older version.
 std::optional<std::string> country_of(const snapshot& s);
+/// Whether note_spellings() has ever found one.
+bool has_other_spellings(const snapshot& s);
+/// In place of note_spellings(), for rows that are known to have none.
+void note_country(store& s, std::string_view country);
 
 /// Where the system's country is another: reads all rows that have a phone number, and notes each spelling that is not canonical. Returns
 /// how many there are. Throws storage_error.

@@ -48,7 +48,7 @@ inline void check_disk(stepped_node& n) {
   const auto report = storage::verify(*n.disk(), n.system(), [](const std::string&, std::uint64_t) {});
   CHECK(report.faults == std::vector<std::string>{});
   const auto rebuilt = copy_of(*n.disk());
-  storage::rebuild_views(*rebuilt, n.system(), [](std::uint64_t) {});
+  storage::rebuild_views(*rebuilt, n.system(), [](const std::string&, std::uint64_t) {});
   CHECK(view_rows_of(*n.disk(), n.system()) == view_rows_of(*rebuilt, n.system()));
 }
 

@@ -183,13 +183,15 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
     assert tried == 5
 
 
-def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_whole(make_node, tmp_path, rng):
+@pytest.mark.parametrize("copies", [False, True])
+def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_whole(make_node, tmp_path, rng, copies):
     node = make_node()
     with Orders(node) as orders:
         wait_until(lambda: orders.placed >= 300, 90, "orders")
     nothing_under_way(node)
+    assert node.post("/actuator/backup", json={"directory": str(tmp_path / "backup")}).ok
     node.stop()
-    placed = total_of(node.data)
+    placed, source = total_of(node.data), tmp_path / "backup" if copies else node.data
 
     def killed_at(share, *arguments):
         began = time.monotonic()
@@ -201,19 +203,19 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
         return time.monotonic() - began
 
     def killed_once_begun(data):
-        with subprocess.Popen([BINARY, "restore", node.data, "--data", data], stdout=subprocess.DEVNULL) as process:
+        with subprocess.Popen([BINARY, "restore", source, "--data", data], stdout=subprocess.DEVNULL) as process:
             wait_until((data / "contents").exists, 60, "the restore's beginning", pause_s=0.001)
             process.kill()
 
     whole_s = 60
-    whole_s = killed_at(1, "restore", node.data, "--data", tmp_path / "whole")
+    whole_s = killed_at(1, "restore", source, "--data", tmp_path / "whole")
     outcomes = set()
     for n in range(12):
         target = make_node(name=f"restored{n}", started=False)
         if n < 2:  # chance alone may miss the time in which it writes
             killed_once_begun(target.data)
         else:
-            killed_at(rng.random(), "restore", node.data, "--data", target.data)
+            killed_at(rng.random(), "restore", source, "--data", target.data)
         if not target.data.exists():
             continue
         why = start_or_refusal(target) if (target.data / "contents").exists() else None
@@ -222,9 +224,11 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
             assert total_of(target.data) == placed
             outcomes.add("whole")
         elif why is not None:
-            assert "crema restore" in why or "crema verify --rebuild-views" in why, why
+            assert "crema restore" in why, why
             outcomes.add("refused")
     assert "refused" in outcomes
+    if copies:
+        return
 
     whole_s = killed_at(1, "verify", "--rebuild-views", "--data", node.data)
     for _ in range(6):

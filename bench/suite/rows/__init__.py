@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (access, again, author, before, build, busy, cluster, connections, copy, cpu, curve, finder, get, growth, inflight, instances,
-                        kafka, messages, outage, pages, paid, post, profile, query, rival, scale, single, stored, waiting)
+                        kafka, messages, outage, pages, paid, post, profile, query, restore, rival, scale, single, stored, waiting)
 
 ROWS = {
     "post": post.measure,
@@ -21,6 +21,7 @@ ROWS = {
     "disk": growth.measure_disk,
     "memory": stored.measure_memory,
     "ready": stored.measure_ready,
+    "restore": restore.measure,
     "connections": connections.measure,
     "inflight": inflight.measure,
     "access": access.measure,

@@ -2,8 +2,11 @@
 #include "storage/maintenance/maintenance.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <catch2/catch.hpp>
 
+#include "base/text/time_left.hpp"
+#include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/store.hpp"
 #include "tests/storage/small_system.hpp"
 
@@ -281,7 +284,18 @@ const std::vector<corruption> corruptions{
          tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
        });
      },
-     "where it does not belong"},
+     "entry of shelf/1 that its row does not make"},
+    {"a view's index entry in place of another",
+     [](store& s) {
+       change(s, [](transaction& tx) {
+         tx.erase(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"010"})).front());
+         tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"011"})).front(), "");
+       });
+     },
+     "shelf/1 is missing from the index of 'findByPhone'"},
+    {"a key too many",
+     [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "june"), number_key(7)); }); },
+     "The index has 2 keys of aggregates"},
     {"a view's count",
      [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); }); },
      "of view 'shelf'"},
@@ -455,6 +469,17 @@ class stuck_store final : public wrapping_store {
   const int steps_;
 };
 
+// Many batches and several commits. Rows come, go and come back, and lines add to those of long ago.
+std::unique_ptr<store> long_journal() {
+  auto disk = make_memory_store();
+  hand h(*disk);
+  for (std::uint64_t n = 0; n < 6000; ++n)
+    h.add(cups, 1 + n % 701, {n < 701 || n % 3 == 0 ? made("010", 1) : n % 3 == 1 ? filled(2) : broken()});
+  h.flush();
+  h.project(5000);
+  return disk;
+}
+
 // All that a report says, but for how long it took and in which order.
 std::string without_order(const verify_report& r) {
   auto faults = r.faults;
@@ -502,13 +527,14 @@ TEST_CASE("verify: given any one kind of damage, then it is found and said where
   }
 }
 
-TEST_CASE("verify: given any kind of damage, when aggregates are put off to another walk, then the report is the same") {
+TEST_CASE("verify: given any kind of damage, when aggregates are put off to another walk or core, then the report is the same") {
   const auto same = [](const store& disk, const std::string& damage) {
     const auto all_at_once = verify(disk, the_system(), quiet);
     CHECK(all_at_once.faults_total == all_at_once.faults.size());
     for (const std::size_t aggregates_max : {0U, 1U, 2U, 3U, 7U, 20U}) {
       INFO(damage << ", " << aggregates_max << " at once");
       CHECK(without_order(verify(disk, the_system(), quiet, aggregates_max)) == without_order(all_at_once));
+      CHECK(without_order(verify(disk, the_system(), {quiet, 5}, aggregates_max)) == without_order(all_at_once));
     }
     return all_at_once;
   };
@@ -632,7 +658,7 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
     change(*copy, [&](transaction& tx) {
       for (const auto& [k, v] : contents(*disk)) tx.put(k.first, k.second, v);
     });
-    rebuild_views(*copy, the_system(), [](std::uint64_t) {});
+    rebuild_views(*copy, the_system(), quiet);
     moments.push_back(by_record(*copy));
     ends.push_back(h.next_sequence() - 1);
   });
@@ -703,6 +729,76 @@ TEST_CASE("verify: given a clock that was ahead for a while, then it tells which
         "late, or those from 7 on too early.");
   CHECK_THAT(to_text(report), Catch::Contains("note: The clock was set back") && Catch::Contains("clean:"));
   CHECK_THAT(to_json(report), Catch::Contains("\"notes\":[\"The clock was set back"));
+}
+
+TEST_CASE("cores: replaying, rebuilding and verifying lead to the same on any number of them") {
+  const auto disk = long_journal(), to = make_memory_store();
+  const job_options job{quiet, GENERATE(1U, 2U, 7U)};
+  CHECK(restore(*disk, *to, the_system(), the_history, {}, job).records == 6000);
+  CHECK((by_record(*to) == by_record(*disk)));
+  CHECK(all_of(rebuild_and_verify(*to, the_system(), job)).empty());
+  CHECK((by_record(*to) == by_record(*disk)));
+}
+
+TEST_CASE("cores: given a failure on another thread, then the caller gets it") {
+  const auto disk = long_journal(), small_disk = make_memory_store({20'000}), to = make_memory_store();
+  CHECK_THROWS_WITH(restore(*disk, *small_disk, the_system(), the_history, {}, {quiet, 3}), Catch::Contains("reached its limit"));
+  CHECK(being_made(*small_disk->read()) == making::restored);
+
+  auto faulty = make_system();
+  faulty.views[shelves].projections.back().apply = [](row_store&, const void*, const event_meta&) { throw std::runtime_error("a bug"); };
+  CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_history, {}, {quiet, 3}), Catch::Contains("cannot take in record 702 (a bug)"));
+  const auto report = verify(*to, the_system(), quiet);
+  CHECK(report.records == 6000);
+  CHECK_THAT(to_text(report), Catch::Contains("/shelves is being built") && Catch::Contains("clean:"));
+}
+
+TEST_CASE("cores: a stage bounds the tasks that wait, and with one core it runs them on the caller's thread") {
+  const unsigned cores = GENERATE(1U, 2U);
+  std::atomic<std::size_t> done = 0;
+  std::thread::id ran_on;
+  pipeline_stage stage({quiet, cores});
+  for (std::size_t posted = 1; posted <= 1000; ++posted) {
+    stage.post([&] {
+      ran_on = std::this_thread::get_id();
+      ++done;
+    });
+    REQUIRE(posted - done <= pipeline_stage::tasks_max);
+  }
+  stage.wait();
+  CHECK(done == 1000);
+  CHECK((ran_on == std::this_thread::get_id()) == (cores == 1));
+}
+
+TEST_CASE("progress: it rises from nothing to all, and the time left follows from the speed so far") {
+  const auto disk = long_journal();
+  std::map<std::string, std::vector<std::uint64_t>> told;
+  const job_options job{[&](const std::string& what, std::uint64_t per_mille) { told[what].push_back(per_mille); }, 2};
+  (void)restore(*disk, *make_memory_store(), the_system(), the_history, {3000, {}}, job);
+  (void)rebuild_and_verify(*disk, the_system(), job);
+  for (const auto* const pass : {"replaying", "building the views", "verifying"}) {
+    CHECK(told[pass].size() == 1001);
+    CHECK(std::ranges::is_sorted(told[pass]));
+  }
+  const std::chrono::seconds elapsed(10);
+  CHECK(time_left(elapsed, 0, 100) == "unknown");
+  CHECK(time_left(elapsed, 25, 100) == "about 30 s");
+  CHECK(time_left(elapsed, 4, 100) == "about 4 min");
+  CHECK(time_left(elapsed, 101, 100) == "about 0 s");
+}
+
+TEST_CASE("verify: given a view that searches rows whose numbers are out of order, then it finds those of that moment") {
+  auto system = make_system();
+  system.views[lines].projections.front().apply = [](row_store& all, const void*, const event_meta& m) {
+    const auto before = all.last("findByCupId", {std::int64_t{m.id % 2 == 0}});
+    const auto id = m.id < 600 ? 5000 - m.id : m.id == 600 ? 9000 : 5000 + m.id;
+    all.put(id, value::of(line{m.id == 600 ? 2 : m.id % 2 == 0, before ? before.as<line>()->total + 1 : 0}));
+  };
+  const auto disk = make_memory_store();
+  hand h(*disk);
+  for (std::uint64_t id = 1; id <= 3000; ++id) h.add(cups, id, {made("010", 1)});
+  h.flush();
+  CHECK(all_of(rebuild_and_verify(*disk, system, quiet)).empty());
 }
 
 }  // namespace crema::maintenance_test

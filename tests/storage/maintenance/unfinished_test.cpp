@@ -85,15 +85,10 @@ TEST_CASE("unfinished: given a restore, when it ends at any operation, then half
       continue;
     }
     ++refused;
-    CHECK_THAT(why, Catch::Contains("crema restore") || Catch::Contains("crema verify --rebuild-views"));
-    if (being_made(*to->read()) == making::restored) {
-      CHECK_THROWS_WITH(restore(*source, *to, the_system(), 2, {}, quiet), Catch::Contains("was not finished"));
-      CHECK_THROWS_WITH(restore(*to, *make_memory_store(), the_system(), 2, {}, quiet), Catch::Contains("not finished"));
-      CHECK_THROWS_WITH(verify(*to, the_system(), quiet), Catch::Contains("not finished"));
-      continue;
-    }
-    CHECK(rebuild_and_verify(*to, the_system(), quiet).faults.empty());
-    CHECK(verify(*to, the_system(), quiet).records == 5);
+    CHECK_THAT(why, Catch::Contains("crema restore"));
+    CHECK_THROWS_WITH(restore(*source, *to, the_system(), 2, {}, quiet), Catch::Contains("was not finished"));
+    CHECK_THROWS_WITH(restore(*to, *make_memory_store(), the_system(), 2, {}, quiet), Catch::Contains("not finished"));
+    CHECK_THROWS_WITH(verify(*to, the_system(), quiet), Catch::Contains("not finished"));
   }
   CHECK(refused > 20);
 }

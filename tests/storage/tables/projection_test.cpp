@@ -6,6 +6,7 @@
 #include <random>
 #include <vector>
 
+#include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/queries.hpp"
 #include "storage/write_set.hpp"
 #include "tests/storage/small_system.hpp"
@@ -317,7 +318,7 @@ TEST_CASE("projection: views rebuilt are those that were kept, whatever the size
   b.write();
   const auto kept = views_on(*b.disk);
   REQUIRE(kept.size() > 20);
-  rebuild_views(*b.disk, the_system(), [](std::uint64_t) {});
+  rebuild_views(*b.disk, the_system(), [](const std::string&, std::uint64_t) {});
   CHECK(views_on(*b.disk) == kept);
 }
 

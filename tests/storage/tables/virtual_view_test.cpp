@@ -32,7 +32,8 @@ TEST_CASE("virtual view: its fields are those of the same name in its source") {
   system.views[lines].source = cups;
   system.views[lines].resource.row = &only_qty;
   const auto view = virtual_view::of(system, {true, lines}).value();
-  const auto request = view.in_source(page_request{.sort = {{0, true}, {{}, false}}, .filters = {row_filter()}});
+  const auto request =
+      view.in_source(page_request{.sort = {{0, true}, {{}, false}}, .filters = {row_filter{0, comparison::equal, owned_scalar(scalar())}}});
   CHECK(request.sort == std::vector<sort_key>{{1, true}, {{}, false}});
   CHECK(request.filters.front().field == 1);
   const auto selected = view.select(std::optional(stored_row{7, 1, value::of(cup{"010", 5})})).value();

@@ -1,0 +1,39 @@
+// Records on their way through a pipeline: decoded once, on several cores, and read by every stage. docs/adr/0110
+#pragma once
+
+#include <cstddef>
+#include <exception>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/maintenance/maintenance.hpp"
+
+namespace crema::storage {
+
+struct batched_record {
+  std::shared_ptr<journal_record> record;  ///< null: it cannot be decoded, see `error`
+  std::string body{};                      ///< as stored; empty once the record has changed
+  shard_id shard = 0;
+  std::uint16_t partition = 0;
+  std::uint64_t sequence = 0;
+  std::exception_ptr error{};
+
+  /// Throws `error`.
+  const std::shared_ptr<journal_record>& decoded() const {
+    if (error) std::rethrow_exception(error);
+    return record;
+  }
+};
+
+using record_batch = std::vector<batched_record>;
+inline constexpr std::size_t record_batch_size = 256;
+
+/// Decodes what `next` returns, until that is nothing, and gives it to `take` in the same order. Both run on the caller's thread, `next`
+/// some batches ahead.
+void decode_records(const type_catalog& types, const job_options& job, const std::function<std::optional<merged_log::entry>()>& next,
+                    const std::function<void(const std::shared_ptr<record_batch>&)>& take);
+
+}  // namespace crema::storage

@@ -1,0 +1,211 @@
+// The check of `verify` that projects a view again and compares it with the stored one.
+#include <algorithm>
+#include <bitset>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <set>
+#include <stdexcept>
+
+#include "storage/maintenance/verify_parts.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/implicit_entry.hpp"
+#include "storage/tables/layout.hpp"
+#include "storage/tables/projection.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+// The rows that the journal has led to so far.
+//
+// Problem: a projection reads its earlier rows, and a copy of the view does not fit in memory. Solution: a row that equals the stored one
+// is *matched*. It takes one bit, and is read from the store when it is needed again. Only rows that later records change stay in memory.
+class expected_rows final : public row_store {
+ public:
+  expected_rows(const verify_scope& in, const view_declaration& view) : in_(in), view_(view), resource_(view.resource) {}
+
+  value get(std::uint64_t id) override {
+    if (const auto at = unmatched_.find(id); at != unmatched_.end()) return at->second;
+    return is_matched(id) ? stored(id) : value();
+  }
+
+  void put(std::uint64_t id, value row) override {
+    const auto before = get(id);
+    const bool was_matched = is_matched(id);
+    if (was_matched) {
+      matched_[id / page_bits].reset(id % page_bits);
+      in_.totals.index_digest -= index_digest_of(resource_, id, before);
+    }
+    for (auto& [finder, index] : searched_) {
+      if (!was_matched && is_found_alike(resource_, finder, before, row)) continue;
+      for (const auto& key : keys_of(finder, id, before)) index.keys.erase(key);
+      for (auto& key : keys_of(finder, id, row)) index.keys.insert(std::move(key));
+    }
+    if (!row) return (void)unmatched_.erase(id);
+    unmatched_[id] = std::move(row);
+    changed_.push_back(id);
+  }
+
+  void erase(std::uint64_t id) override { put(id, {}); }
+  std::uint64_t next_id() override { return last_number_ = next_number(last_number_, place_); }
+
+  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+    const auto declared = std::ranges::find(resource_.finders, name, &finder_declaration::name);
+    if (declared == resource_.finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
+    const auto finder = static_cast<std::size_t>(declared - resource_.finders.begin());
+    const auto prefix = index_prefix(resource_, finder, arguments), end = after_prefix(prefix);
+    auto& index = searched(finder);
+    const bool by_number = arguments.size() == declared->fields.size();
+    auto key = index.has_all ? std::string() : last_matched(finder, prefix, by_number ? prefix + number_key(highest_matched_) + '\0' : end);
+    if (auto at = index.keys.lower_bound(end); at != index.keys.begin() && (--at)->starts_with(prefix)) key = std::max(key, *at);
+    if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))
+      key = std::max(key, prefix + number_key(*id));
+    return key.empty() ? value() : get(tail_number(key));
+  }
+
+  std::size_t changes() const noexcept { return changed_.size(); }
+
+  void match_changed_rows() {
+    std::ranges::sort(changed_);
+    changed_.erase(std::unique(changed_.begin(), changed_.end()), changed_.end());
+    for (const auto id : changed_) {
+      const auto at = unmatched_.find(id);
+      if (at == unmatched_.end() || !is_stored(id, at->second)) continue;
+      matched_[id / page_bits].set(id % page_bits);
+      highest_matched_ = std::max(highest_matched_, id);
+      in_.totals.index_digest += index_digest_of(resource_, id, at->second);
+      for (auto& [finder, index] : searched_)
+        if (!index.has_all)
+          for (const auto& key : keys_of(finder, id, at->second)) index.keys.erase(key);
+      unmatched_.erase(at);
+    }
+    changed_.clear();
+  }
+
+  // After the last record.
+  void report_differences() {
+    match_changed_rows();
+    std::uint64_t rows = unmatched_.size();
+    for (const auto& [page, bits] : matched_) rows += bits.count();
+    const auto of = [&](std::uint64_t id) { return "The view row " + view_.name + "/" + std::to_string(id); };
+    for_each_row(in_, resource_, [&](std::uint64_t id, const cursor& at) {
+      ++in_.report.view_rows;
+      if (is_matched(id)) return;
+      const bool is_expected = unmatched_.erase(id) > 0;
+      (void)at.value();  // a wrong checksum is the better message
+      in_.fault(of(id) + " is not what the journal leads to" + (is_expected ? "." : ": there should be none."));
+    });
+    for (const auto& [id, row] : unmatched_) in_.fault(of(id) + " is missing.");
+    for (const auto& [key, number] : {std::pair(row_count_key(resource_.id), rows), {view_number_key(resource_.id.id), last_number_}})
+      if (read_number(in_.now, table::meta, key).value_or(0) != number)
+        in_.fault("The number '" + key + "' of view '" + view_.name + "' is not what the journal leads to.");
+  }
+
+ private:
+  static constexpr std::size_t page_bits = 128;
+  static constexpr std::uint64_t skipped_per_search_max = 64;  // on average
+
+  // Of a finder that the projection searches: the keys of the unmatched rows. The stored index has those of the others.
+  struct searched_index {
+    std::set<std::string> keys;
+    bool has_all = false;  // also those of matched rows: the stored index is unfinished, or slow to search
+    std::uint64_t searches = 0, skipped = 0;
+  };
+
+  bool is_matched(std::uint64_t id) const {
+    const auto at = matched_.find(id / page_bits);
+    return at != matched_.end() && at->second[id % page_bits];
+  }
+
+  value stored(std::uint64_t id) const { return read_row(in_.now, *resource_.row, resource_.id, id).value().row; }
+
+  // Only the fields count: a row's version depends on how its changes were gathered into commits.
+  bool is_stored(std::uint64_t id, const value& row) const try {
+    const auto bytes = in_.now.get(table::views, row_key(resource_.id, id));
+    return bytes && (encode_row(decode_row_header(*bytes), row) == *bytes || encode_row({}, stored(id)) == encode_row({}, row));
+  } catch (const std::runtime_error&) {  // reported at the end
+    return false;
+  }
+
+  std::vector<std::string> keys_of(std::size_t finder, std::uint64_t id, const value& row) const {
+    if (resource_.finders[finder].looks_inside(*resource_.row)) return inner_index_keys(resource_, finder, id, row);
+    if (!has_index_key(resource_, finder, row)) return {};
+    wire::writer key;
+    put_index_key(key, resource_, finder, id, row);
+    return {key.str()};
+  }
+
+  searched_index& searched(std::size_t finder) {
+    const auto [at, is_first] = searched_.try_emplace(finder);
+    auto& index = at->second;
+    const auto add = [&](std::uint64_t id) {
+      for (auto& key : keys_of(finder, id, get(id))) index.keys.insert(std::move(key));
+    };
+    if (is_first)
+      for (const auto& [id, row] : unmatched_) add(id);
+    const bool needs_all = is_first ? in_.phase_of({resource_.id, resource_.finders[finder].id}) != build_phase::complete
+                                    : index.skipped > ++index.searches * skipped_per_search_max;
+    if (needs_all && !std::exchange(index.has_all, true))
+      for (const auto& [page, bits] : matched_)
+        for (std::size_t i = 0; i < page_bits; ++i)
+          if (bits[i]) add(page * page_bits + i);
+    return index;
+  }
+
+  // The stored index also has the rows of later records.
+  std::string last_matched(std::size_t finder, const std::string& prefix, const std::string& before) {
+    if (!stored_index_) stored_index_ = in_.now.open(table::index);
+    auto& at = *stored_index_;
+    for (bool there = at.seek_before(before); there && at.key().starts_with(prefix); there = at.prev(), ++searched_[finder].skipped)
+      if (is_matched(tail_number(at.key()))) return std::string(at.key());
+    return {};
+  }
+
+  const verify_scope& in_;
+  const view_declaration& view_;
+  const resource_declaration& resource_;
+  const shard_place place_ = read_shard_place(in_.now);
+  boost::unordered_flat_map<std::uint64_t, std::bitset<page_bits>> matched_;
+  boost::unordered_flat_map<std::uint64_t, value> unmatched_;
+  std::vector<std::uint64_t> changed_;
+  std::map<std::size_t, searched_index> searched_;  // by finder
+  std::unique_ptr<cursor> stored_index_;
+  std::uint64_t highest_matched_ = 0, last_number_ = 0;
+};
+
+class view_check final : public rows_check {
+ public:
+  view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position)
+      : in_(in), view_(view), position_(position), shown_({&view}), rows_(in, view) {}
+
+  void take(const std::shared_ptr<const journal_record>& record) override try {
+    if (has_ended_ || record->sequence >= position_) return;
+    for (const auto& r : shown_.take_in(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
+    if (rows_.changes() >= changes_per_match) rows_.match_changed_rows();
+  } catch (const std::exception& e) {
+    in_.fault("The view '" + view_.name + "' cannot take in " + place_of(*record) + " and was not compared: " + e.what() + ".");
+    has_ended_ = true;
+  }
+
+  bool finish() override {
+    if (!std::exchange(has_ended_, true)) in_.guarded([&] { rows_.report_differences(); });
+    return false;
+  }
+
+ private:
+  static constexpr std::size_t changes_per_match = 256;
+
+  const verify_scope& in_;
+  const view_declaration& view_;
+  const std::uint64_t position_;
+  shown_records shown_;
+  expected_rows rows_;
+  bool has_ended_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position) {
+  return std::make_unique<view_check>(in, view, position);
+}
+
+}  // namespace crema::storage

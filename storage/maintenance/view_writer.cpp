@@ -1,0 +1,131 @@
+#include "storage/maintenance/view_writer.hpp"
+
+#include <stdexcept>
+
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/format.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
+  constexpr std::size_t chunk = 10000;  // keeps one transaction's dirty pages in memory bounded
+  for (std::string from;;) {
+    std::vector<std::string> keys;
+    {
+      const auto now = s.read();
+      const auto c = now->open(t);
+      for (bool there = c->seek(from); there && keys.size() < chunk; there = c->next()) {
+        from = std::string(c->key()) + '\0';
+        if (wanted(c->key())) keys.push_back(std::string(c->key()));
+      }
+      if (keys.empty()) return;
+    }
+    const auto tx = s.write();
+    for (const auto& k : keys) tx->erase(t, k);
+    tx->commit();
+  }
+}
+
+// Also of views that are no longer declared.
+bool is_key_of_a_view(std::string_view meta_key) {
+  for (auto key : {checkpoint_key({}), view_number_key({}), row_count_key({true}), derived_ref{{true}}.key()}) {
+    key.pop_back();  // the view's number
+    if (meta_key.starts_with(key)) return true;
+  }
+  return false;
+}
+
+void forget_views(store& s, const system_declaration& system) {
+  erase_all(s, table::views, [](std::string_view) { return true; });
+  erase_all(s, table::index, [](std::string_view key) { return owner_of(key).kind == 'v'; });
+  erase_all(s, table::meta, is_key_of_a_view);
+  const auto tx = s.write();
+  tx->erase(table::meta, books_key());  // counted anew at the next start
+  plan_builds(*tx, system);
+  tx->commit();
+}
+
+}  // namespace
+
+view_writer::view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job)
+    : store_(s), writing_(writing), journal_(s, system) {
+  for (const auto& c : system.contexts)
+    if (!views_of(system, c.index).empty()) contexts_.emplace_back(*this, c, system, job);
+}
+
+void view_writer::take(const std::shared_ptr<const record_batch>& batch) {
+  for (auto& views : contexts_) views.stage.post([this, &views, batch] { apply(views, *batch); });
+}
+
+void view_writer::apply(context_views& views, const record_batch& batch) {
+  constexpr std::size_t records_per_commit = 5000;
+  if (views.failure) return;
+  for (const auto& r : batch) {
+    const auto& record = r.decoded();
+    try {
+      views.made.apply(record);
+    } catch (const storage_error&) { throw; } catch (const std::exception& e) {
+      views.failure = "the views of '" + views.name + "' cannot take in record " + std::to_string(record->sequence) + " (" + e.what() +
+                      "); they stand before it now. Mend the projection, then rebuild again";
+      return;
+    }
+    if (++views.unwritten == records_per_commit) write(views);
+  }
+}
+
+void view_writer::write(context_views& views) {
+  views.unwritten = 0;
+  auto item = views.failure ? std::nullopt : views.made.take();
+  if (!item) return;
+  const std::lock_guard lock(writing_);
+  journal_.write({&*item, 1});
+}
+
+std::optional<std::string> view_writer::finish() {
+  for (auto& views : contexts_) views.stage.post([this, &views] { write(views); });
+  for (auto& views : contexts_) views.stage.wait();
+  std::optional<std::string> failure;
+  const std::lock_guard lock(writing_);
+  const auto tx = store_.write();
+  for (const auto& views : contexts_) {
+    if (!failure) failure = views.failure;
+    for (const auto* const v : views.declared) {
+      const auto state = read_build_state(*tx, {v->resource.id}).value();
+      tx->put(table::meta, state.of.key(), state.entering(views.failure ? build_phase::filling : build_phase::complete).encode());
+    }
+  }
+  tx->commit();
+  return failure;
+}
+
+void rebuild_views(store& s, const system_declaration& system, const job_options& job) {
+  constexpr std::uint64_t records_per_snapshot = 20'000;  // a snapshot keeps in memory what is written meanwhile
+  begin_making(s, making::views);
+  forget_views(s, system);
+  std::mutex writing;
+  view_writer views(s, writing, system, job);
+  progress_meter progress(job, "building the views", next_sequence(*s.read()));
+  std::unique_ptr<snapshot> now;
+  std::optional<journal_reader> log;
+  std::uint64_t records = 0, last = 0;
+  const auto next = [&]() -> std::optional<merged_log::entry> {
+    if (records++ % records_per_snapshot == 0) {
+      log.reset();
+      log.emplace(*(now = s.read()), last + 1);
+    }
+    auto raw = log->next();
+    while (raw && raw->sequence <= last) raw = log->next();
+    if (!raw) return std::nullopt;
+    progress.reach(last = raw->sequence);
+    return merged_log::entry{0, *raw};
+  };
+  decode_records(system.catalog(), job, next, [&](const auto& batch) { views.take(batch); });
+  const auto failure = views.finish();
+  end_making(s);  // also after a failure: every commit had the rows and the checkpoint up to which they reach
+  if (failure) throw std::runtime_error(*failure);
+}
+
+}  // namespace crema::storage

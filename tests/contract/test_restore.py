@@ -1,0 +1,101 @@
+"""Whether a restore copies or replays, `verify` is clean and every list equals the original's."""
+
+import json
+import shutil
+
+import pytest
+
+from cluster import Cluster, back_up, leader_of_three_shards
+from crema import Node, all_rows, books_balance, nothing_under_way, place, run, set_status, wait_until
+
+LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages", "dailySales")
+PHONES = [f"010{n:08}" for n in range(6)]
+KEPT = {"data.logKeptBytes": 1 << 26}
+
+
+def lists_of(node):
+    return {name: [(number, {k: v for k, v in row.items() if k != "_links"}) for number, row in all_rows(node, name)] for name in LISTS}
+
+
+def history_of(node):
+    return node.get("/events?from=end").headers["Crema-History"]
+
+
+def order_each(node, key):
+    return [place(node, phone, {"Idempotency-Key": key + phone}) for phone in PHONES]
+
+
+def fill_and_back_up(node, backup):
+    """The backup is an incremental one."""
+    orders = order_each(node, "first")
+    back_up(node, backup)
+    canceled = order_each(node, "second")[0]
+    assert set_status(node, f"/orders/{canceled}", "OrderCanceled").ok
+    wait_until(lambda: len(all_rows(node, "salePages")) == 13, what="the cancel")
+    nothing_under_way(node)
+
+    def has_everything():
+        back_up(node, backup, "--incremental")
+        reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
+        return len({r["lastOffset"] for r in reports}) == 1 and not any(r["viewRecordsBehind"] or r["outboxEntries"] for r in reports)
+    wait_until(has_everything, what="a backup of the idle system")
+    return orders, lists_of(node), history_of(node)
+
+
+def restore(backup, target, *options):
+    """What it printed on standard error."""
+    planned, done = (run("restore", backup, "--data", target, *options, *more) for more in (["--dry-run"], []))
+    assert done.returncode == 0, done.stderr
+    assert planned.stdout.removeprefix("would restore ") in done.stdout and "calls are paused" in planned.stdout
+    assert run("verify", "--data", target).returncode == 0
+    return done.stderr
+
+
+def check_goes_on(node, orders, lists, history):
+    assert lists_of(node) == lists
+    assert history_of(node) != history
+    assert order_each(node, "first") == orders
+    assert not set(order_each(node, "third")) & dict(lists["orders"]).keys()
+    books_balance(node)
+
+
+@pytest.fixture(scope="module")
+def original(tmp_path_factory):
+    node = Node(tmp_path_factory.mktemp("original"), KEPT).start()
+    try:
+        return node.directory / "backup", fill_and_back_up(node, node.directory / "backup")
+    finally:
+        node.stop()
+
+
+@pytest.mark.parametrize("options", [[], ["--replay"]])
+def test_one_node(original, make_node, options):
+    backup, expected = original
+    node = make_node(started=False)
+    assert "because" not in restore(backup, node.data, *options)
+    assert (b"history/" in (node.data / "data.mdb").read_bytes()) == (not options)  # only a copy notes where the old history ended
+    check_goes_on(node.start(), *expected)
+
+
+def test_damaged_derived_data_are_derived_again(original, make_node, tmp_path):
+    backup, expected = original
+    file = shutil.copytree(backup, tmp_path / "damaged") / "data.mdb"
+    file.write_bytes(file.read_bytes().replace(b"checkpoint/", b"checkpoint."))
+    node = make_node(started=False)
+    assert "replayed, because the backup is damaged" in restore(file.parent, node.data)
+    check_goes_on(node.start(), *expected)
+
+
+def test_three_shards_begin_a_new_cluster(tmp_path):
+    with leader_of_three_shards(tmp_path / "old", KEPT) as old:
+        expected = fill_and_back_up(old, tmp_path / "backup")
+    cluster = Cluster(tmp_path / "new", settings={"cluster.shards": 3}, names=["n2"])
+    node = cluster.nodes["n2"]
+    del node.settings["cluster.join"]
+    assert "because" not in restore(tmp_path / "backup", node.data)
+    try:
+        cluster.start()
+        wait_until(node.is_ready_or_dead, 30, "readiness")
+        check_goes_on(node, *expected)
+    finally:
+        cluster.end()
