@@ -61,7 +61,7 @@ TEST_CASE("node: given a filter of the index, when a customer orders who is new,
   n.run_until_idle();
   counted->looks = 0;
   for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).refused);
-  CHECK(n.rows_in(storage::table::views) == 3 * 20 + 1);
+  CHECK(n.rows_in(storage::table::views) == 2 * 20 + 1);
   CHECK(counted->looks == 1);  // once, for the day's row of the report
   n.crash();                   // what was known of customers is forgotten
   n.run_until_idle();
