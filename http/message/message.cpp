@@ -51,6 +51,11 @@ const std::string* uri::parameter(std::string_view name) const noexcept {
 }
 
 std::optional<uri> parse_target(std::string_view target) {
+  // RFC 3986 has no brackets in a query, but browsers send them as they are: amt[gt]=1.
+  if (const auto bracket = target.find_first_of("[]", target.find('?')); bracket != std::string_view::npos) {
+    const auto rest = percent_encoded(target.substr(bracket), [](unsigned char c) { return c != '[' && c != ']'; });
+    return parse_target(std::string(target.substr(0, bracket)) + rest);
+  }
   const boost::core::string_view text(target.data(), target.size());
   const auto parsed = boost::urls::parse_origin_form(text);
   if (!parsed) return std::nullopt;

@@ -245,12 +245,13 @@ void add_collection(json& document, const resource_declaration& r, const char* d
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";
-  paths[all]["get"] = with_filters(conditional(page_operation(r, "A page of " + all, "size")), r);
+  const auto list = conditional(page_operation(r, "A page of " + all, "size"));
+  paths[all]["get"] = list;
   paths[item]["parameters"] = json::array({parameter_ref("id")});
   paths[item]["get"] = conditional({r.collection, "One of " + all, ok("The resource.", as_hal(r.singular)), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
-  paths[all]["get"]["x-crema-indexed"] = indexed_fields(r);
+  paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));  // too many to repeat for HEAD
   for (const auto& [on, method] : verb_methods)
     if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
   for (const auto& v : r.verbs)

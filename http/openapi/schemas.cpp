@@ -245,7 +245,7 @@ json body_schema(const resource_declaration& r, const verb_declaration& v, time_
 }
 
 json parameter_schema(const field_spec& f) {
-  auto schema = property_of(f, time_form::basic);
+  auto schema = property_of(f, time_form::rfc3339);
   drop_null(schema);
   if (f.kind == field_kind::text) {
     schema["pattern"] = no_controls;

@@ -51,7 +51,7 @@ std::string page_body(const resource_entry& entry, std::string_view base, std::s
 
 std::string safe_in_json(std::string_view query) {
   return percent_encoded(query, [](unsigned char c) {
-    return c > 0x20 && c < 0x7f && std::string_view("\"\\<>{}[]").find(static_cast<char>(c)) == std::string_view::npos;
+    return c > 0x20 && c < 0x7f && std::string_view("\"\\<>{}").find(static_cast<char>(c)) == std::string_view::npos;
   });
 }
 

@@ -16,6 +16,7 @@ namespace crema::storage {
 namespace {
 
 constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
+constexpr std::uint64_t index_entries_per_row = 100;  // of a budget, where no row has to be read
 
 // Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
 // another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
@@ -161,6 +162,29 @@ class page_reader {
     return found;
   }
 
+  // By number, the keys of an index that has only matches tell the order, whichever field follows in them.
+  std::optional<page> sort_numbers(std::uint64_t entries_max) const {
+    const auto& path = paths_.front();
+    const auto& by = order_.keys().front();
+    if (order_.keys().size() > 1 || !is_exact(path) || path.ranges.size() > 1) return std::nullopt;
+    const auto is_earlier = [&](std::uint64_t a, std::uint64_t b) { return by.descending ? b < a : a < b; };
+    page found;
+    std::set<std::uint64_t, decltype(is_earlier)> first(is_earlier);
+    scan(path, path.ranges.front(), by.descending, [&](const cursor& at) {
+      if (const auto id = tail_number(at.key()); after() == nullptr || (id <= after()->id) == by.descending) first.insert(first.end(), id);
+      if (first.size() > request_.offset + request_.limit) {
+        first.erase(std::prev(first.end()));
+        found.has_more = true;
+      }
+      return ++found.total <= entries_max && first.size() <= request_.limit + sort_rows_max_;
+    });
+    if (found.total > entries_max || first.size() > request_.limit + sort_rows_max_) return std::nullopt;
+    std::uint64_t n = 0;
+    for (const auto id : first)
+      if (n++ >= request_.offset) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, id).value());
+    return found;
+  }
+
   // What is left of an ordered path. A position only ever narrows the range, whoever made it.
   key_range rest_of(const access_path& path, bool backwards) const {
     auto range = path.ranges.front();
@@ -180,6 +204,7 @@ class page_reader {
     const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
     const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
     const bool skips_unread = is_exact(path) && has_ties_in_order && (field == nullptr || field->kind != field_kind::text);
+    if (is_quick() && !skips_unread && request_.offset > budget) return std::nullopt;
     const auto end = request_.offset + request_.limit;
     page found;  // its total counts the matches so far
     const auto is_on_page = [&] { return found.total >= request_.offset && found.total < end; };
@@ -238,6 +263,7 @@ class page_reader {
       if (auto found = sort_narrowest(budget)) return found;  // this also counts them
     for (;; budget = std::min(budget * row_budget_factor, sort_rows_max_)) {
       if (auto found = walk(*ordered, budget)) return found;
+      if (auto found = sort_numbers(budget * index_entries_per_row)) return found;
       if (auto found = sort_narrowest(budget); found || budget == sort_rows_max_) return found;
     }
   }
@@ -268,7 +294,8 @@ class page_reader {
     const bool blames_sort = request_.filters.empty() || order_.keys().front().field;
     return rejection::invalid(blames_sort ? "sort" : std::string(resource_.row->fields[request_.filters.front().field].name),
                               "This page needs more rows of '" + resource_.collection + "' than may be read (runtime.sortRowsMax " +
-                                  std::to_string(sort_rows_max_) + "). Filter and sort by the fields of one index, or declare an index." +
+                                  std::to_string(sort_rows_max_) +
+                                  "). Narrow the filters, or sort by the last field of an index and give its other fields." +
                                   (indexes.empty() ? "" : " There are:" + indexes + "."));
   }
 

@@ -242,6 +242,14 @@ TEST_CASE("pages: an index serves any depth without sorting or passing over a ro
   CHECK_FALSE(d.list(paid)->complete);
 }
 
+TEST_CASE("pages: what an index selects is listed by number, however many other rows lie between") {
+  depot d(GENERATE(1U, 3U), 200);
+  d.sort_rows_max = 2;
+  const row_filter heavy{weight, comparison::greater, owned_scalar(std::int64_t{255})};
+  const page_request q{.limit = 7, .sort = {{{}, GENERATE(false, true)}}, .filters = {heavy}};
+  CHECK(d.follow(q) == d.expected(q));
+}
+
 TEST_CASE("pages: an index that is being built is not read") {
   depot d(1, 50);
   d.context.unfinished = [](const auto&) { return rejection{rejection_kind::building, "Wait.", {}, 0}; };

@@ -8,13 +8,22 @@ numbers = itertools.count(1)
 
 
 @schemathesis.hook
+def before_load_schema(context, raw_schema):
+    # The bounds of a range have the schema of their field's filter, and would multiply the cases by five.
+    for item in raw_schema["paths"].values():
+        if "parameters" in item.get("get", {}):
+            item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")]
+
+
+@schemathesis.hook
 def before_call(context, case, kwargs):
     # A key is for one request: schemathesis would use the same for different ones.
     if case.headers and case.headers.get("Idempotency-Key") and not _is_negative(case):
         case.headers["Idempotency-Key"] = f"key-{next(numbers)}"
-    # Only the node makes cursors.
+    # Only the node makes cursors, and a decimal has six places.
     if case.query and not _is_negative(case):
         case.query.pop("cursor", None)
+        case.query.update({name: round(value, 6) for name, value in case.query.items() if isinstance(value, float)})
     # A stream that goes on has no end to wait for.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"
