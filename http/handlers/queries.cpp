@@ -14,7 +14,7 @@ namespace crema::http {
 namespace {
 
 // Counting takes a step for each match, so beyond this a filtered list has no total.
-constexpr std::uint64_t counted_matches_max = 1000;
+constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 100;
 
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
@@ -143,7 +143,7 @@ action read_list(list_call l) {
   if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
   auto wanted = l.paged.to_request();
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
-  if (!wanted.filters.empty()) wanted.count_limit = counted_matches_max;
+  if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
   if (!l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
     auto bounded = wanted;
     bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;

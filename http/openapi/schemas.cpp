@@ -253,6 +253,8 @@ json parameter_schema(const field_spec& f) {
   }
   // A value beyond the field's limits is a fair question: it finds nothing.
   if (f.kind == field_kind::integer) schema.update(between(INT64_MIN, INT64_MAX));
+  if (f.kind == field_kind::decimal)
+    for (const auto* limit : {"minimum", "maximum"}) schema.erase(limit);
   return schema;
 }
 

@@ -20,10 +20,10 @@ def before_call(context, case, kwargs):
     # A key is for one request: schemathesis would use the same for different ones.
     if case.headers and case.headers.get("Idempotency-Key") and not _is_negative(case):
         case.headers["Idempotency-Key"] = f"key-{next(numbers)}"
-    # Only the node makes cursors, and a decimal has six places.
+    # Only the node makes cursors, and a decimal has six places and a limited size.
     if case.query and not _is_negative(case):
         case.query.pop("cursor", None)
-        case.query.update({name: round(value, 6) for name, value in case.query.items() if isinstance(value, float)})
+        case.query.update({name: round(value % 1e9, 6) for name, value in case.query.items() if isinstance(value, float)})
     # A stream that goes on has no end to wait for.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"
