@@ -13,6 +13,10 @@ def before_load_schema(context, raw_schema):
     for item in raw_schema["paths"].values():
         if "parameters" in item.get("get", {}):
             item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")]
+            # A time may also be milliseconds. The document names one form, so that generated clients take their own type of time.
+            for p in item["get"]["parameters"]:
+                if p.get("schema", {}).get("format") == "date-time":
+                    p["schema"] = {"anyOf": [p["schema"], {"type": "integer", "minimum": -62167219200000, "maximum": 253402300799999}]}
 
 
 @schemathesis.hook
