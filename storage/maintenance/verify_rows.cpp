@@ -229,7 +229,7 @@ void name_strange_rows(const verify_scope& in) {
   }
 }
 
-// Nothing reads the rows, keys and answers of a removed context. They stay until a restore, and are not compared.
+// Nothing reads the rows, keys and answers of a removed context. They stay until a replay, and are not compared.
 void count_leftovers(const verify_scope& in) {
   const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
     const auto at = in.now.open(t);

@@ -142,8 +142,8 @@ TEST_CASE("restore: what is not kept is listed") {
   CHECK(report.not_kept ==
         std::vector<std::string>{"the history: members of groups join again, and a reader that keeps its own place has to begin again",
                                  "the offsets of group 'billing' in small.saucer: this system has no such topic or partition",
-                                 "the age of idempotency keys: expired ones count again for runtime.idempotencyHours",
-                                 "the numbers of the rows of /lines"});
+                                 "the numbers of the rows of /lines",
+                                 "the age of idempotency keys: expired ones count again for runtime.idempotencyHours"});
   restored(two, 1, {}, &report);
   CHECK_THAT(to_text(report), Catch::Contains("not kept: the order of existing rows"));
 }

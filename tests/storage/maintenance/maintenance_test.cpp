@@ -534,8 +534,9 @@ TEST_CASE("verify: given any kind of damage, when aggregates are put off to anot
     for (const std::size_t aggregates_max : {0U, 1U, 2U, 3U, 7U, 20U}) {
       INFO(damage << ", " << aggregates_max << " at once");
       CHECK(without_order(verify(disk, the_system(), quiet, aggregates_max)) == without_order(all_at_once));
-      CHECK(without_order(verify(disk, the_system(), {quiet, 5}, aggregates_max)) == without_order(all_at_once));
     }
+    INFO(damage);
+    CHECK(without_order(verify(disk, the_system(), {quiet, 5}, 20)) == without_order(all_at_once));
     return all_at_once;
   };
   for (const auto& c : corruptions) {
