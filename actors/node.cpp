@@ -458,7 +458,7 @@ void node::retry_calls(std::optional<std::uint16_t> service, done_handler done) 
 
 template <class Message>
 void node::send_about_call(call_id id, Message message, done_handler done) {
-  const auto [shard, shards] = settings_.place;
+  const auto shard = settings_.place.shard, shards = settings_.place.shards;
   const storage::message_id stored{id.offset / shards, id.index};
   const auto has_it = [&](const context_declaration& c) {
     const auto key = storage::outbox_key({{c.index, storage::call_partition}, stored}, shared_->types);
