@@ -209,8 +209,7 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   bool is_fit_to_copy = true;
   for (const auto& shard : all_shards_in(options.backup)) {
     if (!storage::require_readable(shard, target)) is_fit_to_copy = false;
-    from.push_back(storage::open_node_store(shard, to_read(options.settings)));
-    all.check(from.size() - 1, *from.back()->read());
+    from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_to_restore(systems, options.system, *from.front()->read());
   system.formats = formats_to_restore(system, options.settings, *from.front());

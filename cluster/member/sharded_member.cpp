@@ -1,11 +1,13 @@
 #include "cluster/member/sharded_member.hpp"
 
 #include <algorithm>
+#include <future>
 #include <stdexcept>
 #include <string>
 #include <utility>
 
 #include "base/telemetry/log.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/shard_set.hpp"
 
 namespace crema::cluster {
@@ -20,11 +22,6 @@ storage::node_store_options share_of_replica(storage::node_store_options store, 
   for (auto* const bytes : {&store.log.flush_bytes, &store.log.log.segment_bytes}) *bytes = share_of(*bytes, here);
   return store;
 }
-
-std::optional<rejection> complete_backup(const storage::node_store_options& store, const std::string& directory) try {
-  storage::write_manifest(directory, store);
-  return std::nullopt;
-} catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
 
 }  // namespace
 
@@ -69,7 +66,7 @@ sharded_member::sharded_member(const member_parts& p)
   door.homes = homes_.get();
   door.await_cut = [this](auto go) { await_cut(std::move(go)); };
   door.learns_homes = p.cluster.replicas != 0;
-  door.complete_backup = std::bind_front(complete_backup, p.store);
+  door.complete_backup = std::bind_front(&sharded_member::complete_backup, this, p.store);
   door.has_joined = [this] { return has_joined_.load(); };
   door_ = std::make_unique<sharded_door>(std::move(door));
 }
@@ -87,6 +84,7 @@ void sharded_member::start() {
 }
 
 void sharded_member::stop() {
+  backups_cancelled_ = true;
   levelling_->stop();
   subscriptions_.clear();
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).leave();
@@ -95,6 +93,7 @@ void sharded_member::stop() {
 }
 
 void sharded_member::cancel_backups() {
+  backups_cancelled_ = true;
   for (auto& s : shards_) s.cancel_backups();
 }
 
@@ -110,6 +109,28 @@ void sharded_member::await_cut(read_handler go) {
     lock.unlock();
     level_soon();
   });
+}
+
+// On the task of the copy that ended last, so it may wait.
+std::optional<rejection> sharded_member::complete_backup(const storage::node_store_options& store, const std::string& directory) try {
+  storage::write_tails(directory, store, std::bind_front(&sharded_member::read_when_reached, this));
+  storage::write_manifest(directory, store);
+  return std::nullopt;
+} catch (const query_refused& e) { return e.why(); } catch (const storage::storage_error& e) {
+  return e.code() == storage::storage_errc::outdated ? rejection::stopped(e.what()) : rejection::invalid("directory", e.what());
+} catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
+
+// Levelling brings it there. It counts tries, because time stands still for a node that a simulation kills.
+std::unique_ptr<storage::snapshot> sharded_member::read_when_reached(shard_id shard, std::uint64_t end) {
+  constexpr std::chrono::milliseconds again_after{20};
+  std::promise<void> unfulfilled;
+  const auto never = unfulfilled.get_future().share();
+  for (auto tries = backup_cut::time_limit / again_after; !backups_cancelled_; --tries) {
+    if (auto now = shards_.at(shard).reader().read(); tries == 0 || storage::next_sequence(*now) >= end) return now;
+    level_soon();
+    env_->wait(never, again_after);
+  }
+  throw query_refused(rejection::stopped("The backup was stopped, because the node is stopping; ask again."));
 }
 
 void sharded_member::level_soon() {

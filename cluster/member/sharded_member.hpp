@@ -41,6 +41,8 @@ class sharded_member final : public member {
   };
 
   void await_cut(read_handler go);
+  std::optional<rejection> complete_backup(const storage::node_store_options& store, const std::string& directory);
+  std::unique_ptr<storage::snapshot> read_when_reached(shard_id shard, std::uint64_t end);
   void level_soon();
   instant step_levelling();
   instant step_joining();
@@ -59,7 +61,7 @@ class sharded_member final : public member {
   std::vector<awaited_cut> cuts_;
 
   std::optional<instant> serves_since_;  // any shard
-  std::atomic<bool> has_joined_{false};
+  std::atomic<bool> has_joined_{false}, backups_cancelled_{false};
   const std::unique_ptr<event_loop> levelling_, joining_;
 };
 

@@ -1,5 +1,5 @@
 // `restore`: finds up to where, then replays the journal into new data. On the way, records may be respelled, forgotten and redistributed.
-// `restore_by_copy`: where none of that is needed, checks and copies the backup.
+// `restore_by_copy`: where none of that is needed, checks and copies the backup, and replays only the tails of its shards.
 #include <algorithm>
 #include <deque>
 #include <limits>
@@ -48,7 +48,7 @@ constexpr std::size_t candidates_shown = 10;
 
 // What is not later than a time has more than one end where the clock was set back behind records that are later. Then people choose.
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now) {
-  const auto types = catalog_of_source(*from.front()->read(), system);
+  const auto types = system.catalog();
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
   bool inside = false;  // of a run of records that are not later
@@ -221,8 +221,16 @@ class respelling {
 // Replays records into `to`, deriving again what a live step derives. One pipeline stage writes them with their rows, others the views.
 class replay {
  public:
-  replay(store& to, const system_declaration& system, const job_options& job)
-      : to_(to), system_(system), journal_(to, system), used_(system.contexts.size()), views_(to, writing_, system, job), stage_(job) {}
+  /// The views of a copy are left alone: they may be behind its journal, and a node goes on from their checkpoints.
+  enum class onto : bool { empty, copy };
+
+  replay(store& to, const system_declaration& system, const job_options& job, onto target = onto::empty)
+      : to_(to), system_(system), journal_(to, system), used_(system.contexts.size()), stage_(job) {
+    if (target == onto::empty)
+      views_.emplace(to, writing_, system, job);
+    else
+      for (auto& numbers : used_) numbers.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
+  }
 
   void take(batched_record r) {
     end_ = std::max(end_, r.record->sequence + r.record->width());
@@ -238,14 +246,14 @@ class replay {
     pass_on();
     stage_.post([this] { flush(); });
     stage_.wait();
-    return views_.finish();
+    return views_ ? views_->finish() : std::nullopt;
   }
 
  private:
   void pass_on() {
     const auto records = std::make_shared<record_batch>(std::exchange(taken_, {}));
     taken_.reserve(record_batch_size);
-    views_.take(records);
+    if (views_) views_->take(records);
     stage_.post([this, records] {
       for (auto& r : *records) add(r.record, std::move(r.body));
     });
@@ -316,9 +324,9 @@ class replay {
   boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
   std::vector<used_numbers> used_;                                                         // by context
   record_batch taken_;  // this and end_ are the caller's, all above is the stage's
-  std::uint64_t end_ = 1;
+  std::uint64_t end_ = journal_.next_sequence();
   std::mutex writing_;
-  view_writer views_;
+  std::optional<view_writer> views_;
   pipeline_stage stage_;
 };
 
@@ -414,7 +422,6 @@ class conversion {
              eraser* forgets)
       : from_(from), system_(system), upto_(upto), job_(job), forgets_(forgets), spellings_(system) {
     check_source(from, system);
-    old_types_ = catalog_of_source(*from.front()->read(), system);
     if (forgets != nullptr || may_need_respelling(from, system)) survey();
     change_ = {static_cast<shard_id>(from.size()), shards,
                spellings_.spellings() > 0 || is_placed_otherwise(*from.front()->read(), system)};
@@ -456,7 +463,7 @@ class conversion {
   restore_report check(const std::string& doing) {
     checked_log log(from_, upto_, job_, doing);
     for (journal_record r; const auto next = log.next();) {
-      const auto head = decode_head(next->raw.sequence, next->raw.body, old_types_);
+      const auto head = decode_head(next->raw.sequence, next->raw.body, types_);
       r.sequence = head.sequence;
       r.at = head.at;
       r.subject.context = head.context;
@@ -481,13 +488,12 @@ class conversion {
     if (change_.moves())
       homes::write(*tx, homes_, shard, system_);
     else
-      homes::copy(*from_[shard]->read(), old_types_, *tx, system_);
+      homes::copy(*from_[shard]->read(), types_, *tx, system_);
     for (const auto& c : system_.contexts) {
       const auto key = counter_key(c.id);
       const auto own = read_number(*tx, table::meta, key).value_or(0);
       const auto old = read_number(*tx, table::meta, allocated_before_key(c.id)).value_or(0);
-      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, counter_key(old_types_.contexts[c.index])) : 0);
-          allocated > own)
+      if (const auto allocated = std::max(old, change_.moves() ? highest_number(from_, key) : 0); allocated > own)
         tx->put(table::meta, key, number_key(allocated));
     }
     for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
@@ -527,7 +533,7 @@ class conversion {
   restore_report walk(const std::string& doing, const writer& visit) const {
     checked_log log(from_, upto_, job_, doing);
     const auto next = [&] { return log.next(); };
-    decode_records(old_types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
+    decode_records(types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
       for (auto& one : *batch) {
         log.count(*one.decoded(), one.shard);
         visit(std::move(one));
@@ -564,7 +570,7 @@ class conversion {
       const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
       if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
         report_.not_kept.push_back("what was recorded after offset " + std::to_string(report_.last_offset) + " (--to)");
-    } else if (const auto events = events_behind_cut(from_, old_types_); events > 0) {
+    } else if (const auto events = events_behind_cut(from_, types_); events > 0) {
       report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
     }
   }
@@ -588,7 +594,7 @@ class conversion {
   const restore_target& upto_;
   const job_options& job_;
   eraser* const forgets_;
-  type_catalog old_types_;
+  const type_catalog types_ = system_.catalog();
   respelling spellings_;
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
@@ -606,7 +612,7 @@ void require_nothing_to_change(const data_source& from, const system_declaration
     if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
     if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is of another version of the system");
     if (being_made(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
-    if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("shards recorded events while they were copied");
+    if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }
   if (may_need_respelling(from, system)) throw needs_replay("phone numbers may have to be rewritten");
 }
@@ -627,6 +633,28 @@ void replay_if_damaged(const std::function<void()>& step) try { step(); } catch 
   if (e.code() != storage_errc::corrupt && e.code() != storage_errc::format) throw;
   const std::string what = e.what();
   throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));  // without the advice to restore
+}
+
+// Adds to each copy the records that only its source has: those of its tail (journal_tail.hpp). Their bodies stay as they are.
+void replay_tails(const data_source& from, const data_target& copies, const system_declaration& system, const job_options& job,
+                  timestamp last_time) {
+  std::deque<replay> into;
+  for (shard_id s = 0; s < copies.size(); ++s) {
+    auto& copy = into.emplace_back(*copies[s], system, job, replay::onto::copy);
+    const auto first = copy.end();
+    const auto now = from[s]->read();
+    journal_reader log(*now, first);
+    const auto next = [&]() -> std::optional<merged_log::entry> {
+      while (const auto raw = log.next())
+        if (raw->sequence >= first) return merged_log::entry{s, *raw};
+      return std::nullopt;
+    };
+    decode_records(system.catalog(), job, next, [&](const std::shared_ptr<record_batch>& batch) {
+      for (auto& one : *batch) copy.take({one.decoded(), std::move(one.body)});
+    });
+  }
+  end_equally(into, last_time);
+  for (auto& copy : into) (void)copy.finish();
 }
 
 // Also drops the notes that a replay would not have, or writes anew.
@@ -737,6 +765,8 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
     files.wait(job);
   });
   const auto copies = files.finish();
+  // Before the old history ends, so that the notifications in the tails keep their ids.
+  if (copies.size() > 1) replay_tails(from, data_target(copies), system, job, report.last_time);
   for (shard_id s = 0; s < copies.size(); ++s) {
     begin_restored_history(*copies[s], new_history + s);
     records.write_notes(*copies[s], s, now);

@@ -3,13 +3,18 @@
 #include <algorithm>
 #include <fstream>
 #include <sstream>
+#include <tuple>
+#include <utility>
 
 #include "base/text/program_name.hpp"
 #include "base/text/text.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/maintenance/journal_tail.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/layout.hpp"
+#include "storage/tables/queries.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
 
@@ -28,6 +33,20 @@ std::string manifest_line_of(const snapshot& data, const chain_end& end) {
 }
 
 std::string manifest_line_of(const snapshot& data) { return manifest_line_of(data, read_chain_end(data)); }
+
+constexpr const char* tail_label = " tail ";  // FROZEN
+
+// What follows the manifest line.
+std::string tail_entry_of(const fs::path& shard, const snapshot& data) {
+  const auto tail = journal_tail::read(shard, data);
+  return tail ? tail_label + to_hex(number_key(tail->file_checksum())) : std::string();
+}
+
+std::unique_ptr<store> open_to_read(const fs::path& shard, node_store_options options) {
+  options.state.read_only = true;
+  options.filter_bytes = 0;
+  return open_node_store(shard, std::move(options));
+}
 
 // Whether this was the manifest line of `data` at some time.
 bool has_passed(const snapshot& data, const std::string& line) {
@@ -58,7 +77,10 @@ std::vector<fs::path> require_shards(const fs::path& directory, std::size_t coun
 
 shard_set::shard_set(const fs::path& directory) {
   std::ifstream in(directory / manifest_file_name);
-  for (std::string line; std::getline(in, line);) manifest_.push_back(line);
+  for (std::string line; std::getline(in, line);) {
+    manifest_.push_back(line.substr(0, line.find(tail_label)));
+    tails_.push_back(line.substr(manifest_.back().size()));
+  }
   directories_ = require_shards(directory, manifest_.size());
   if (lacks_manifest(directory))
     refuse_format(
@@ -74,9 +96,20 @@ shard_set::shard_set(const fs::path& directory) {
 void shard_set::check(std::size_t shard, const snapshot& data) const {
   const auto name = directories_[shard].string();
   require_shard_place(data, {static_cast<shard_id>(shard), static_cast<shard_id>(directories_.size())}, name);
-  if (is_updating_ && has_passed(data, manifest_[shard])) return;
-  if (const auto found = manifest_line_of(data); !manifest_.empty() && found != manifest_[shard])
+  if (manifest_.empty()) return;
+  const bool may_be_ahead = is_updating_ && has_passed(data, manifest_[shard]);
+  if (const auto found = manifest_line_of(data); !may_be_ahead && found != manifest_[shard])
     refuse_format(name + " is of another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
+  const auto tail = tail_entry_of(directories_[shard], data);
+  if (tail.empty() && !tails_[shard].empty()) refuse_tail(directories_[shard], "is missing");
+  if (!may_be_ahead && tail != tails_[shard]) refuse_tail(directories_[shard], "is of another backup");
+}
+
+std::unique_ptr<store> shard_set::open_source(std::size_t shard, const node_store_options& options) const {
+  auto data = open_to_read(directories_[shard], options);
+  check(shard, *data->read());
+  auto tail = manifest_.empty() ? std::nullopt : journal_tail::read(directories_[shard], *data->read());
+  return tail ? std::move(*tail).appended_to(std::move(data)) : std::move(data);
 }
 
 bool continues(const snapshot& later, const snapshot& earlier) { return has_passed(later, manifest_line_of(earlier)); }
@@ -87,16 +120,37 @@ bool lacks_manifest(const fs::path& directory) {
   return in.peek() == std::ifstream::traits_type::eof() && !shards.empty() && std::ranges::none_of(shards, has_log);
 }
 
-void write_manifest(const fs::path& backup, node_store_options options) {
-  options.state.read_only = true;
-  options.filter_bytes = 0;
+void write_tails(const fs::path& backup, const node_store_options& options, const live_shard_reader& read_live) {
+  // A restore reads a tail by what the copy says of these.
+  const auto origin_of = [](const snapshot& s) { return std::tuple(manifest_line_of(s, {}), stored_digest(s), country_of(s)); };
+  const auto shards = require_shards(backup, 0);
+  std::uint64_t end = 0;
+  for (shard_id s = 0; s < shards.size(); ++s) {
+    const auto copy = open_to_read(shards[s], options);
+    require_shard_place(*copy->read(), {s, static_cast<shard_id>(shards.size())}, shards[s].string());
+    end = std::max(end, next_sequence(*copy->read()));
+  }
+  for (shard_id s = 0; s < shards.size(); ++s) {
+    const auto copy = open_to_read(shards[s], options);
+    const auto after = read_chain_end(*copy->read());
+    const auto origin = origin_of(*copy->read());
+    auto live = read_live(s, end);
+    const journal_tail tail(*live, after, end);
+    if (origin_of(*live) != origin)
+      throw storage_error(storage_errc::outdated, "The system's version, country or history changed during the backup; ask again.");
+    live.reset();
+    tail.write(shards[s]);
+  }
+}
+
+void write_manifest(const fs::path& backup, const node_store_options& options) {
   const auto shards = require_shards(backup, 0);
   std::string text;
   for (shard_id s = 0; s < shards.size(); ++s) {
-    const auto copy = open_node_store(shards[s], options);
+    const auto copy = open_to_read(shards[s], options);
     const auto data = copy->read();
     require_shard_place(*data, {s, static_cast<shard_id>(shards.size())}, shards[s].string());
-    text.append(manifest_line_of(*data)).append("\n");
+    text.append(manifest_line_of(*data)).append(tail_entry_of(shards[s], *data)).append("\n");
   }
   replace_file(backup / manifest_file_name, text);
   remove_file(backup / updating_file_name);

@@ -1,8 +1,11 @@
 """Data in several shards: one system for whoever asks, whichever number of shards it had before."""
 
+import itertools
 import json
 import shutil
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -81,6 +84,73 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     assert total(once_more, "orders") == len(orders) + len(new)
     assert len(all_events(once_more)) == happened
     books_balance(once_more)
+
+
+def test_a_backup_of_busy_shards_is_restored_by_copying(tmp_path):
+    """With two replicas of each shard, the node reads one tail from another node."""
+    cluster = Cluster(tmp_path / "busy", settings={**SHARDS, "cluster.replicas": 2})
+    orders, backups, over, numbers = [], {}, threading.Event(), itertools.count()
+
+    def keep_ordering(node):
+        while not over.is_set():
+            n = next(numbers)
+            answer = node.post("/orders", json=order_body(f"010{n:08}"))
+            if answer.status_code == 201:
+                orders.append(id_of(answer.headers["Location"]))
+
+    def with_records_in_a_tail(earlier=None):
+        backup, before = tmp_path / f"backup-{next(numbers)}", set(orders)
+        if earlier:
+            shutil.copytree(earlier, backup)
+        back_up(cluster.nodes["n1"], backup, *(["--incremental"] if earlier else []))
+        backups[backup] = before
+        return any(tail.stat().st_size > 200 for tail in backup.glob("shard-*/tail")) and backup
+
+    try:
+        with ThreadPoolExecutor(6) as pool:
+            customers = [pool.submit(keep_ordering, node) for node in 2 * list(cluster.start().nodes.values())]
+            try:
+                wait_until(lambda: len(orders) > 30, 60, "orders")
+                whole = wait_until(with_records_in_a_tail, 120, "a backup of shards that differ")
+                updated = wait_until(lambda: with_records_in_a_tail(whole), 120, "an incremental one")
+            finally:
+                over.set()
+            for customer in customers:
+                customer.result()
+    finally:
+        cluster.end()
+
+    for backup in (whole, updated):
+        assert run("verify", "--data", backup).returncode == 0
+        restored = Cluster(tmp_path / f"from-{backup.name}", settings=SHARDS, names=["n1"])
+        node = restored.nodes["n1"]
+        copied = run("restore", backup, "--data", node.data)
+        assert copied.returncode == 0 and "is replayed" not in copied.stderr, copied.stderr
+        replayed = run("restore", backup, "--replay", "--data", restored.directory / "replayed")
+        assert copied.stdout.replace(str(node.data), str(restored.directory / "replayed")) == replayed.stdout
+        checked = run("verify", "--data", node.data)
+        assert checked.returncode == 0, checked.stdout
+        del node.settings["cluster.join"]
+        try:
+            restored.start()
+            wait_until(node.is_ready_or_dead, 30, "readiness")
+            books_balance(node)
+            assert backups[backup] <= {number for number, _ in all_rows(node, "orders")}
+            wait_until(lambda: sum(months(node).values()) == 1000 * total(node, "orders"), 30, "a sale for each order")
+            node.stop()
+        finally:
+            restored.end()
+        checked = run("verify", "--data", node.data)
+        assert checked.returncode == 0, checked.stdout
+
+    (whole / "shard-1" / "tail").unlink()
+    (updated / "shard-1" / "tail").write_bytes((updated / "shard-1" / "tail").read_bytes()[:-1])
+    for backup, why in [(whole, "shard-1/tail is missing"), (updated, "shard-1/tail is damaged")]:
+        for said in (run("verify", "--data", backup), run("restore", backup, "--data", tmp_path / "without")):
+            assert said.returncode != 0 and why in said.stderr, said
+    (whole / "manifest").unlink()
+    assert run("verify", "--data", whole, "--repair", "--yes").returncode == 0
+    restore(whole, tmp_path / "without")
 
 
 def test_data_that_lack_a_shard_are_refused(tmp_path):

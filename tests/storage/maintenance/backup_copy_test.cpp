@@ -165,7 +165,7 @@ TEST_CASE("backup copy: shards that end at different offsets are not copied") {
     tx->commit();
   }
   CHECK_THROWS_WITH(restore_by_copy(data_source(shards), {}, {}, options(), the_system(), new_history, two_cores, {}),
-                    Catch::Contains("while they were copied"));
+                    Catch::Contains("end at different offsets"));
 }
 
 }  // namespace crema::backup_copy_test
