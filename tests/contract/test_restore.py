@@ -35,9 +35,10 @@ def fill_and_back_up(node, backup):
     nothing_under_way(node)
 
     def has_everything():
+        before = lists_of(node)
         back_up(node, backup, "--incremental")
         reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
-        return len({r["lastOffset"] for r in reports}) == 1 and not any(r["viewRecordsBehind"] or r["outboxEntries"] for r in reports)
+        return reports and not any(r["outboxEntries"] for r in reports) and lists_of(node) == before
     wait_until(has_everything, what="a backup of the idle system")
     return orders, lists_of(node), history_of(node)
 
@@ -52,7 +53,7 @@ def restore(backup, target, *options):
 
 
 def check_goes_on(node, orders, lists, history):
-    assert lists_of(node) == lists
+    wait_until(lambda: lists_of(node) == lists, what="the original's lists")  # views go on from their checkpoints
     assert history_of(node) != history
     assert order_each(node, "first") == orders
     assert not set(order_each(node, "third")) & dict(lists["orders"]).keys()
