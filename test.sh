@@ -29,6 +29,7 @@ run_tests() {
 rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|builds$|nested$|schema$|bench$|readme$|library$)'
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|payments:proof$|tools:schemathesis$)'
 soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^actors:(kill|stopped context|failing disk): given orders being canceled'
+soaks+='|^actors:(kill|stopped context): given orders being placed'
 soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi
 

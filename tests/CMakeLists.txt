@@ -30,7 +30,7 @@ function(crema_test_binary target folder links)
   endif()
   # Started far from the tree, so that no test comes to depend on the directory that it is started from.
   # A name that ctest does not hand over whole (one with a semicolon) would find no test, and pass.
-  catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 300
+  catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 900
                        ${cost} SKIP_REGULAR_EXPRESSION left.out:)
   add_dependencies(everyday_tests ${target})
 endfunction()

@@ -10,6 +10,7 @@
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
+#include "storage/store.hpp"
 
 namespace crema::sim {
 
@@ -90,6 +91,12 @@ void transport::route(const exchange_ptr& x) try {
 } catch (const query_refused& e) {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
+} catch (const storage::storage_error& e) {
+  // A read may come between a failed write and the end of the node. Damaged data remain a finding.
+  if (e.code() != storage::storage_errc::io) throw;
+  const problem failed{problem_code::internal, e.what()};
+  x->answers = 1;
+  if (!x->cut) x->answer = render(failed, x->request);
 }
 
 void transport::carry_out(const exchange_ptr& x, action todo) {

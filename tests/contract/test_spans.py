@@ -225,7 +225,7 @@ def test_a_request_is_told_of_by_opentelemetrys_conventions(make_node, make_coll
         "http.request.method": "POST", "http.route": "/orders", "http.response.status_code": "201", "url.path": "/orders",
         "url.scheme": "http", "server.address": "127.0.0.1", "server.port": str(node.port), "client.address": "127.0.0.1",
         "network.protocol.version": "1.1", "user_agent.original": "tester/1"}.items()
-    assert attributes["GET"].items() >= {"url.path": "/nowhere", "url.query": "a=1&token=REDACTED"}.items()
+    assert attributes["GET"].items() >= {"url.path": "/nowhere", "url.query": "a=***&token=REDACTED"}.items()
     assert "http.route" not in attributes["GET"]
     assert all(s["traceState"] == "vendor=1" for s in spans.values())
     resource = collector.posts[0][3]["resourceSpans"][0]["resource"]["attributes"]
