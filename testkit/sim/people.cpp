@@ -197,6 +197,7 @@ bool people::stays(const std::string& path) const {
 
 // Whoever has been answered sees what he was answered, or something later.
 void people::check_reading(const person& p, asked& a, const http::response& r) {
+  if (faults_ && p.x->store_failed) return;
   if (faults_ && p.x->lacked_majority) return;  // when it must not be refused, tests/sim/liveness.cpp checks
   if (p.version_floor > 0 && stays(a.path)) {
     if (r.status == 404) a.missed = missed_row{a.path};

@@ -95,6 +95,7 @@ void transport::route(const exchange_ptr& x) try {
   // A read may come between a failed write and the end of the node. Damaged data remain a finding.
   if (e.code() != storage::storage_errc::io) throw;
   const problem failed{problem_code::internal, e.what()};
+  x->store_failed = true;
   x->answers = 1;
   if (!x->cut) x->answer = render(failed, x->request);
 }

@@ -23,6 +23,7 @@ struct exchange {
   int answers = 0;                       ///< that the node gave: one, or none where it died before
   bool cut = false;                      ///< the connection broke first
   bool lacked_majority = false;          ///< a read was refused, as the node could not confirm that it is current
+  bool store_failed = false;             ///< after an I/O error, before the node has ended
   bool granted_after_cut = false;        ///< the node said yes to nobody
 };
 using exchange_ptr = std::shared_ptr<exchange>;
