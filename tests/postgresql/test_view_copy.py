@@ -219,6 +219,7 @@ def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
             leader.kill9()
             after = cluster.leader()
             place(after)
+            wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "the views of the first copy")
             wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": total(after, "orders")}], 60, "all orders")
             leader.start()
         has_all_once(cluster.leader(), database)
