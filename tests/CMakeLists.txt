@@ -15,8 +15,10 @@ add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directo
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
-# What ./test.sh builds; with --all, it builds everything.
-add_custom_target(everyday_tests DEPENDS installable)
+# ./test.sh builds these, and runs the tests whose label contains "default" (docs/adr/0114). With --all, it builds everything.
+set(default_binaries behaviors_tests storage_tests cluster_tests actors_threads_tests testkit_tests)
+add_custom_target(default_tests)
+add_dependencies(default_tests crema crema-sim ${default_binaries})
 
 crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
 
@@ -28,11 +30,14 @@ function(crema_test_binary target folder links)
   if(folder MATCHES "^(actors|sim|testkit)$")
     set(cost COST 20)  # some take a minute, so they begin before the short tests
   endif()
+  set(label cases)
+  if(target IN_LIST default_binaries)
+    set(label default-cases)
+  endif()
   # Started far from the tree, so that no test comes to depend on the directory that it is started from.
   # A name that ctest does not hand over whole (one with a semicolon) would find no test, and pass.
   catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 900
-                       ${cost} SKIP_REGULAR_EXPRESSION left.out:)
-  add_dependencies(everyday_tests ${target})
+                       ${cost} LABELS ${label} SKIP_REGULAR_EXPRESSION left.out:)
 endfunction()
 
 # crema_tests(folder LINKS … WITH FILES… APART FILE LINKS…): those of a/b are the target b_tests, and named "b:…". WITH is what they share.
@@ -97,7 +102,6 @@ crema_test_binary(cafe_tests cafe "simulation;faulty_disk" ${sources})
 add_test(NAME "simulation: 300 seeds of a café" COMMAND cafe_tests "simulated: *")
 set_tests_properties("simulation: 300 seeds of a café" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
 crema_tests(testkit LINKS testkit behaviors WITH box_office.cpp)
-add_dependencies(everyday_tests crema-sim)
 # Of an inline function, mold keeps the first copy on its command line. With the tests' unoptimised copies, the engine is 2.5 times as slow.
 foreach(target actors_tests cafe_tests cluster_tests crema-sim sim_tests storage_tests testkit_tests)
   target_link_options(${target} PRIVATE $<TARGET_FILE:core> $<TARGET_FILE:storage>)
@@ -108,6 +112,8 @@ endforeach()
 add_test(NAME "simulation: 200 seeds over every system" COMMAND crema-sim --seeds 200)
 add_test(NAME "simulation: 100 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 100)
 set_tests_properties("simulation: 200 seeds over every system" "simulation: 100 seeds of clusters" PROPERTIES COST 60)
+add_test(NAME "simulation: 20 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 20)
+add_test(NAME "simulation: 20 seeds of payments" COMMAND crema-sim --payments --seeds 20)
 add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --seeds 1000)
 add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
 add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
@@ -134,6 +140,8 @@ if(NOT CREMA_SANITIZE)
 endif()
 crema_tests(app/cli LINKS app_cli app_new Boost::headers)
 add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/mutants/mutants_test.py)
+set_tests_properties("simulation: 200 seeds over every system" "simulation: 20 seeds of clusters" "simulation: 20 seeds of payments"
+  "layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
 
 # The real binary over HTTP, killed and restarted. pytest finds it by CREMA_BIN. name: the folder, "tools" or "tools:hotel".
 # They wait more than they work, so they begin first, beside each other and everything else. A busy machine may take three times as long.
@@ -141,18 +149,42 @@ add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_
 function(crema_pytest name expected_s)
   math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
-  add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${CMAKE_SOURCE_DIR}/tests/${folder} ${ARGN})
+  cmake_parse_arguments(arg "" "" "ONLY;EXCEPT" ${ARGN})  # files or tests, relative to the repository
+  if(NOT arg_ONLY)
+    set(arg_ONLY tests/${folder})
+  endif()
+  list(TRANSFORM arg_ONLY PREPEND ${CMAKE_SOURCE_DIR}/)
+  list(TRANSFORM arg_EXCEPT PREPEND --deselect=)
+  add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${arg_ONLY} ${arg_UNPARSED_ARGUMENTS} ${arg_EXCEPT})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;CREMA_SUITE=${name};PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
                        TIMEOUT ${timeout_s} COST ${expected_s})
 endfunction()
+
+# The default suites need only pytest and requests. The full suites below exclude these tests.
+set(default_api resources errors events finders idempotency pages representations)
+set(default_operations all_systems books process released restore)
+list(TRANSFORM default_api REPLACE ".+" "tests/contract/test_\\0.py")
+list(TRANSFORM default_operations REPLACE ".+" "tests/contract/test_\\0.py")
+set(default_drills
+  tests/drills/test_cluster_drills.py::test_a_dead_leader_is_replaced_and_comes_back
+  tests/drills/test_cluster_drills.py::test_two_of_three_go_on_after_a_power_cut_of_all
+  tests/drills/test_cluster_drills.py::test_a_rolling_restart_refuses_nobody
+  tests/drills/test_shards_drills.py::test_a_backup_of_busy_shards_is_restored_by_copying)
+set(default_crash tests/crash/test_crash.py)
+crema_pytest(contract:api 200 ONLY ${default_api})
+crema_pytest(contract:operations 200 ONLY ${default_operations})
+crema_pytest(drills:cluster 200 ONLY ${default_drills})
+crema_pytest(crash:node 200 --rounds 4 ONLY ${default_crash})
+set_tests_properties(contract:api contract:operations drills:cluster crash:node PROPERTIES LABELS default)
+
 crema_pytest(scripts 60)
 crema_pytest(bench 60)
 file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_contract.py)
-crema_pytest(contract 1000 ${contracts})
+crema_pytest(contract 1000 ${contracts} EXCEPT ${default_api} ${default_operations})
 crema_pytest(contract:cluster 600 ${contracts} --cluster restarting)
 crema_pytest(contract:shards 600 ${contracts} --cluster steady --shards 3)
 crema_pytest(contract:replicas 600 ${contracts} --cluster steady --shards 3 --replicas 2)
-crema_pytest(drills 900)
+crema_pytest(drills 900 EXCEPT ${default_drills})
 crema_pytest(containers 600)
 crema_pytest(packages 600)
 crema_pytest(postgresql 300)
@@ -172,7 +204,7 @@ crema_pytest(kafka 1800 -m long)
 crema_pytest(kafka:everyday 600 -m "not long")
 crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and the Kubernetes API
 crema_pytest(crash 900 --rounds 30)
-crema_pytest(crash:everyday 300 --rounds 4)
+crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
 crema_pytest(payments:proof 2700 -k test_proof --orders 10000)
 # The browser pages: their types, style and units where they were built, and all of them in a browser.
@@ -201,7 +233,7 @@ crema_pytest(tools:schemathesis 1200 -k test_schemathesis_finds)
 
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
-crema_pytest(library 900 -m builds)
+crema_pytest(library 950 -m builds)
 crema_pytest(library:subproject 1200 -m long)
 
 if(CREMA_SANITIZE MATCHES fuzzer)

@@ -26,6 +26,7 @@
 #include "app/commands/served_system.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/outbound/otlp_exporter.hpp"
+#include "base/process/crash_report.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/telemetry/metrics.hpp"
@@ -365,6 +366,7 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
 int serve(int argc, const char* const* argv, const program& p) {
   const auto callers_umask = umask(S_IRWXG | S_IRWXO);  // data, logs, backups and notifications are customers' data: their owner's alone
   process::open_standard_streams();
+  process::report_crashes();
   const cli::visible_output out(std::cout), err(std::cerr);
   try {
     if (p.name.empty()) throw std::invalid_argument("program.name is empty; give crema::serve the name of the executable");

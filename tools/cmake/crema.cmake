@@ -37,6 +37,7 @@ crema_import(protobuf::protobuf protobuf google/protobuf/message_lite.h)
 crema_import(cjose::cjose cjose cjose/cjose.h)
 crema_import(libpq::libpq pq postgresql/libpq-fe.h)
 crema_import(systemd::systemd systemd systemd/sd-daemon.h)
+crema_import(abseil::symbolize absl_symbolize absl/debugging/symbolize.h)
 crema_import(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
 
 find_program(CCACHE ccache)
@@ -92,6 +93,9 @@ target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-fi
   "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
 # All is bound at the start, so a call into a library needs no detour.
 target_compile_options(crema_flags INTERFACE -fno-plt)
+if(CREMA_PACKAGED)  # CI does not build with these flags, so a warning would first appear during a release
+  target_compile_options(crema_flags INTERFACE -Wno-error "-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
+endif()
 if(CREMA_SANITIZE)
   target_compile_options(crema_flags INTERFACE -fsanitize=${CREMA_SANITIZE} -fno-omit-frame-pointer)
   if(CREMA_SANITIZE MATCHES thread)  # Asio uses fences, which gcc's thread sanitizer warns that it does not follow
@@ -146,7 +150,7 @@ function(crema_unit name)
   add_library(${name} STATIC)
   set_property(GLOBAL APPEND PROPERTY crema_archives ${name})
   crema_compile_together(${name} 0 common_headers)
-  if(arg_SELDOM)
+  if(arg_SELDOM AND NOT CREMA_PACKAGED)
     target_compile_options(${name} PRIVATE -Og)
   endif()
   foreach(folder ${arg_UNPARSED_ARGUMENTS})

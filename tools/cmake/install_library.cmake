@@ -26,6 +26,9 @@ function(join_archives name)
 endfunction()
 join_archives(libcrema.a ${engine_archives})
 join_archives(libcrema_testing.a ${testing_archives})
+if(CMAKE_INSTALL_CONFIG_NAME STREQUAL Release)
+  execute_process(COMMAND ${strip} -D --strip-debug libcrema_serve.a libcrema_pages.a WORKING_DIRECTORY ${prefix}/lib/crema COMMAND_ERROR_IS_FATAL ANY)
+endif()
 list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_PREFIX}/lib/crema/libcrema.a ${CMAKE_INSTALL_PREFIX}/lib/crema/libcrema_testing.a)
 
 # The archives were compiled for exactly the versions that the program loads. Named by these files, they need no development packages.

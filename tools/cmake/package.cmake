@@ -1,4 +1,4 @@
-# What `cmake --install` copies, and the two Debian packages: tools/package.sh builds them.
+# What `cmake --install` copies, and the Debian packages: tools/package.sh builds them.
 # Components: `program`, `dev` (the library), and `service`, which only the package has.
 
 set(manuals ${PROJECT_BINARY_DIR}/manuals)
@@ -19,7 +19,9 @@ install(FILES ${debian}/sysusers.conf DESTINATION lib/sysusers.d RENAME crema.co
 install(FILES ${debian}/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME crema.conf ${service})
 install(FILES ${debian}/crema.json DESTINATION /etc/crema ${service})
 install(FILES ${debian}/default DESTINATION /etc/default RENAME crema ${service})
+install(FILES ${PROJECT_BINARY_DIR}/copyright ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/crema ${service})
 
+install(FILES ${PROJECT_BINARY_DIR}/copyright DESTINATION share/doc/crema-dev COMPONENT dev OPTIONAL)  # tools/package.sh writes it
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/crema DESTINATION include COMPONENT dev)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(CremaConfigVersion.cmake COMPATIBILITY SameMinorVersion)
@@ -57,8 +59,8 @@ set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS crema)  # it starts a service; tools/package.sh gives the dependencies
 set(CPACK_DEBIAN_RUNTIME_DESCRIPTION "Each order, payment and drink is an actor with a mailbox, and everything that it answered is on disk.
 One program has the storage, the HTTP server, the pages, and five complete ordering systems.")
-set(CPACK_PACKAGE_CONTACT "The developers of Crema <crema@localhost>")
-set(CPACK_STRIP_FILES ON)
+set(CPACK_PACKAGE_CONTACT "The Crema authors")
+set(CPACK_DEBIAN_RUNTIME_DEBUGINFO_PACKAGE ON)  # moves the symbols to crema-dbgsym
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)

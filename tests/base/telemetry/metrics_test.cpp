@@ -54,9 +54,18 @@ TEST_CASE("metrics: a refresh runs before each reading, may make handles, and no
 }
 
 TEST_CASE("metrics: a default-made handle counts nothing") {
-  counter{}.add();
-  gauge{}.set(1);
-  histogram{}.observe(1);
+  metrics m;
+  auto c = m.make_counter("crema_reset_total", "");
+  auto g = m.make_gauge("crema_reset_depth", "");
+  auto h = m.make_histogram("crema_reset_seconds", "", {1});
+  const auto before = m.text();
+  c = {};
+  g = {};
+  h = {};
+  c.add();
+  g.set(1);
+  h.observe(1);
+  CHECK(m.text() == before);
 }
 
 TEST_CASE("metrics: handles are counted on from many threads while another reads") {
