@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds, and runs the tests that protect a change: rules, storage, actors, cluster, contracts of all systems, crashes,
-# drills, the simulation, and the pages' main flows. Ends with ctest's summary; exit code 0 only if every test passed.
-#   ./test.sh [ctest arguments]           ./test.sh -R storage
-#   ./test.sh --all                       also the console, sanitizers, foreign tools, PostgreSQL, and the tutorial against the installed library
+# Installs missing packages, builds, and runs the tests. The exit code is 0 only if every test passed.
+#   ./test.sh                             rules, storage, Raft, simulations, and the real program: HTTP API, kill -9, failover
+#   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
+#   ./test.sh --all                       what CI runs: also the other unit tests and suites, the browser, third-party tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
 #                                         clients, 10,000 paid orders, fuzzers, every page, containers, the installed package and Kubernetes
 set -euo pipefail
@@ -18,35 +18,52 @@ unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # of the node that somebody has tried 
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
-# run_tests DIRECTORY [ctest arguments]. Most suites wait more than they work, so two run on each processor.
+# run_ctest DIRECTORY [ctest arguments]. Most suites wait more than they work, so two run on each processor.
 failed=
-run_tests() {
-  "$source_dir/tests/progress.py" ctest --output-on-failure -j $((2 * $(nproc))) --test-dir "$@" || failed=yes
+run_ctest() {
+  "$source_dir/tests/progress.py" ctest --output-on-failure --no-label-summary --no-tests=error -j $((2 * $(nproc))) --test-dir "$@" || failed=yes
   grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
 }
 
-# What only --all runs, and what only --soak runs, by the names of the tests. tests/nightly.txt does the same within the Python suites.
-rest='^(web:(systems|freshness|console)$|tools:|containers$|packages$|kubernetes$|postgresql$|builds$|nested$|schema$|bench$|readme$|library$)'
+# test_and_exit DIRECTORY [ctest arguments]. Short test cases and long suites are counted separately, so that the count shows the progress.
+selection=("$@")
+test_and_exit() {
+  if [[ ${#selection[@]} -gt 0 ]]; then
+    run_ctest "$@" "${selection[@]}"
+  else
+    say "Step 2 of 3: the C++ test cases."
+    run_ctest "$@" -L cases
+    say "Step 3 of 3: simulations, and suites that run the real program. Each counts as one test."
+    run_ctest "$@" -LE cases
+  fi
+  [[ -z $failed ]] || { say "Some tests failed. See the lists above." && exit 1; }
+  say "All tests passed. The run took $((SECONDS / 60)) min $((SECONDS % 60)) s."
+  exit 0
+}
+
+# The slowest cases of the default binaries. --all runs them.
+slow='^behaviors:cafeteria: (whatever is ordered|all that belongs)|^testkit:kit: given an ask without its undo'
+# Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
 soaks='^(simulation: (1000|900|300|100 seeds of large)|contract:replicas|library:subproject|kafka$|crash$|payments:proof$|tools:schemathesis$)'
-soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^actors:(kill|stopped context|failing disk): given orders being canceled'
-soaks+='|^actors:(kill|stopped context): given orders being placed'
+soaks+='|^tools:(breakfast|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$'
+soaks+='|^actors:(kill|stopped context|failing disk): given orders being|^actors:crash: given orders being canceled'
 soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
 if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi
 
-say "The first run takes some 35 minutes on two processors, half of them for building. With --all some 50, and with --soak hours."
-"$source_dir/tools/install-deps.sh" test
+if [[ -z $all$soak ]]; then
+  say "Step 1 of 3: building. On two cores, the first run takes about 10 minutes after ./run.sh, or 16 without it."
+  "$source_dir/tools/install-deps.sh" test
+  "$source_dir/tools/build.sh" release default_tests
+  test_and_exit "$build/release" -L default -E "$slow|$soaks"
+fi
+
+say "Step 1 of 3: building. On two cores, the first run of --all takes about an hour, and --soak several hours."
+if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!
-targets=(everyday_tests)
-[[ -z $all$soak ]] || targets+=(all bench)  # the benchmarks only have to compile
-"$source_dir/tools/build.sh" release "${targets[@]}" || failed=yes
+"$source_dir/tools/build.sh" release all bench || failed=yes  # the benchmarks only have to compile
 wait "$installing"
 [[ -z $failed ]] || exit 1
-if [[ -z $all$soak ]]; then
-  run_tests "$build/release" --no-tests=error -E "$rest|$soaks" "$@"
-  [[ -z $failed ]]
-  exit
-fi
 
 # What runs under each: the tests of a folder, or of one file or room of it that has a binary of its own (tests/CMakeLists.txt). Of the
 # actors' tests those with many threads, of http's and the cluster's those with sockets; the others run on one thread. outbound's handle
@@ -61,7 +78,7 @@ if [[ -n $soak ]]; then
   chosen=()
 fi
 
-# One ctest run over everything, so that no processor waits for the last long suite: the release tests one by one, and each sanitizer as one test.
+# One ctest directory for everything: the release tests one by one, and each sanitizer as one test.
 mkdir -p "$build/test"
 tests="$build/test/CTestTestfile.cmake"
 echo "subdirs(\"$build/release\")" >"$tests"
@@ -93,5 +110,4 @@ done
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:suppressions=$source_dir/tools/cmake/tsan.supp}
-run_tests "$build/test" --no-tests=error "${chosen[@]}" "$@"
-[[ -z $failed ]]
+test_and_exit "$build/test" "${chosen[@]}"

@@ -11,7 +11,7 @@ source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 "$source_dir/tools/install-deps.sh" bench >&2
 # The rows with a browser and with Java have them from the tests.
 if [[ $# -eq 0 || " $* " == *" pages "* || " $* " == *" kafka "* ]]; then
-  "$source_dir/tools/install-deps.sh" test >&2
+  "$source_dir/tools/install-deps.sh" all >&2
   "$source_dir/tests/tools/install.sh"
 fi
 export PYTHONPATH="$source_dir/bench:$source_dir/tests/support" PYTHONDONTWRITEBYTECODE=1

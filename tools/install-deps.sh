@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Installs the packages of Debian or Ubuntu that are missing, and says nothing when none is.
 #   tools/install-deps.sh         what building and running takes
-#   tools/install-deps.sh test    also what the tests and `ninja check` take
+#   tools/install-deps.sh test    also what ./test.sh takes
+#   tools/install-deps.sh all     also what ./test.sh --all and `ninja check` take
+#   tools/install-deps.sh soak    also what ./test.sh --soak takes
 #   tools/install-deps.sh bench   also what the benchmarks take
 #   tools/install-deps.sh package also what a Debian package takes
 #   tools/install-deps.sh sandbox also what the payment sandbox takes
@@ -15,7 +17,7 @@ if ! command -v apt-get >/dev/null; then
 This machine has no apt-get. Run Crema in a container instead: docker compose up
 Or install these yourself, and then start with CREMA_INSTALL=no: a C++20 compiler (g++ 12 or newer), CMake 3.25, Ninja, pkg-config, Rust 1.85 with
 cargo, protoc, Node.js 18 with npm, curl, and the libraries CAF 0.17, Boost.URL 1.81, LMDB, nlohmann/json, spdlog, CLI11, prometheus-cpp, xxHash,
-zstd, zlib, OpenSSL 3, cctz, libphonenumber, cjose, libcurl, jemalloc, libsystemd and libpq.
+zstd, zlib, OpenSSL 3, cctz, Abseil, libphonenumber, cjose, libcurl, jemalloc, libsystemd and libpq.
 END
   exit 1
 fi
@@ -31,34 +33,39 @@ build_packages=(
 "$here/find-rust.sh" >/dev/null 2>&1 || build_packages+=('cargo-web|cargo-1.85|cargo')
 # For the browser pages. A nodejs from elsewhere brings its own npm, and refuses Debian's beside it.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
-test_packages=(
-  python3 python3-pytest python3-pytest-timeout python3-requests python3-jsonschema python3-yaml python3-aiosmtpd
-  siege httpie wrk haproxy nginx sslscan nmap procps openssl git iproute2 iptables
+test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests)
+all_packages=(
+  python3-jsonschema python3-yaml python3-aiosmtpd
+  siege httpie wrk haproxy nginx sslscan nmap procps openssl iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
   python3-venv
   chromium fonts-noto-cjk
   podman podman-compose runc mmdebstrap containernetworking-plugins golang-github-containernetworking-plugin-dnsname
-  systemd-container postgresql
+  postgresql
 )
+soak_packages=(systemd-container)
 # For a generated client. Maven takes any Java.
-command -v javac >/dev/null || test_packages+=(default-jdk-headless)
-command -v mvn >/dev/null || test_packages+=(maven)
+command -v javac >/dev/null || all_packages+=(default-jdk-headless)
+command -v mvn >/dev/null || all_packages+=(maven)
 # python3-munkres: one of two that matplotlib's fonts take; the other, which apt tries first, needs a Boost that the build's excludes.
 bench_packages=(
   python3 python3-requests python3-matplotlib python3-munkres
   wrk linux-perf libbenchmark-dev postgresql
 )
 
-package_packages=(dpkg-dev file)
+package_packages=(dpkg-dev file git python3)
 
 wanted=("${build_packages[@]}")
-[[ "${1:-}" == test ]] && wanted+=("${test_packages[@]}" "${package_packages[@]}")
+[[ "${1:-}" =~ ^(test|all|soak)$ ]] && wanted+=("${test_packages[@]}")
+[[ "${1:-}" =~ ^(all|soak)$ ]] && wanted+=("${all_packages[@]}" "${package_packages[@]}")
+[[ "${1:-}" == soak ]] && wanted+=("${soak_packages[@]}")
 [[ "${1:-}" == bench ]] && wanted+=("${bench_packages[@]}")
 [[ "${1:-}" == package ]] && wanted+=("${package_packages[@]}")
 # For the payment sandbox and the Helm chart. Any Go from 1.19 on will do.
-[[ "${1:-}" =~ ^(test|bench|sandbox)$ ]] && ! command -v go >/dev/null && wanted+=(golang-go)
+[[ "${1:-}" =~ ^(all|soak|bench|sandbox)$ ]] && ! command -v go >/dev/null && wanted+=(golang-go)
 
-installed=$(dpkg-query -W -f '${binary:Package} ${db:Status-Status}\n' | sed -n 's/^\([^: ]*\)[^ ]* installed$/\1/p')
+list_installed() { dpkg-query -W -f '${binary:Package} ${db:Status-Status}\n' | sed -n 's/^\([^: ]*\)[^ ]* installed$/\1/p'; }
+installed=$(list_installed)
 # Debian 12's libphonenumber-dev depends on Boost 1.74, and would remove the build's Boost. Its headers need neither, so they are unpacked.
 unpacked=${CREMA_UNPACKED_HEADERS:-/usr/local/include/crema}
 needs_unpacking() { is_there libboost-url1.81-dev || [[ " ${names[*]-} " == *" libboost-url1.81-dev "* ]]; }
@@ -99,8 +106,9 @@ fi
 apt_get=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get)
 
 # The lists of packages. While another process holds their lock, waits for it and says for whom.
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
+scratch=$(mktemp -d)
+log=$scratch/log
+trap 'rm -rf "$scratch"' EXIT
 until "${apt_get[@]}" -qq update >"$log" 2>&1; do
   holder=$(grep -m 1 -oE 'Could not get lock .*|Unable to lock .*' "$log") || { cat "$log" >&2; exit 1; }
   ((waits++ % 15 == 0)) && echo "Waiting for another package installation to end. $holder" >&2
@@ -110,13 +118,35 @@ done
 choose_names
 if [[ -n $unpack ]]; then
   echo "Unpacking the headers of libphonenumber-dev into $unpacked" >&2
-  download=$(mktemp -d)
-  trap 'rm -rf "$log" "$download"' EXIT
-  (cd "$download" && apt-get -qq download libphonenumber-dev && dpkg-deb -x ./*.deb .) >"$log" 2>&1 || { cat "$log" >&2; exit 1; }
+  (cd "$scratch" && apt-get -qq download libphonenumber-dev && dpkg-deb -x ./*.deb .) >"$log" 2>&1 || { cat "$log" >&2; exit 1; }
   "${as_root[@]}" install -d "$unpacked"
-  "${as_root[@]}" cp -r --preserve=mode "$download/usr/include/phonenumbers" "$unpacked"
+  "${as_root[@]}" cp -r --preserve=mode "$scratch/usr/include/phonenumbers" "$unpacked"
 fi
 [[ ${#names[@]} -eq 0 ]] && exit 0
+
+# Debian starts and enables a server when it is installed, but tests and benchmarks start their own. Packages that were already installed are
+# left as they are, and so is the init system.
+disable_new_services() {
+  local package file
+  for package in $(list_installed | grep -vxFf <(echo "$installed") | grep -vE '^(systemd$|dbus|udev$)'); do
+    for file in $(dpkg-query -L "$package" | grep -E '^/etc/init\.d/.|/systemd/system/[^/@]+\.(service|socket|timer)$'); do
+      if [[ $file == /etc/init.d/* ]]; then
+        "${as_root[@]}" update-rc.d "${file##*/}" disable
+      elif command -v systemctl >/dev/null; then
+        [[ ! -d /run/systemd/system ]] || "${as_root[@]}" systemctl --quiet stop "${file##*/}"
+        "${as_root[@]}" systemctl --quiet disable "${file##*/}"
+      fi || echo "Could not disable the service ${file##*/}." >&2
+    done
+  done
+}
+if [[ "${1:-}" =~ ^(all|soak|bench)$ ]]; then
+  policy=${CREMA_POLICY_RC:-/usr/sbin/policy-rc.d}
+  [[ ! -e $policy ]] || policy=  # the administrator's policy stays
+  trap '[[ -z $policy ]] || "${as_root[@]}" rm -f "$policy"; disable_new_services || true; rm -rf "$scratch"' EXIT
+  printf '#!/bin/sh\n# Temporary, from Crema: tools/install-deps.sh\nexit 101\n' >"$scratch/policy"  # 101: start no service
+  [[ -z $policy ]] || "${as_root[@]}" install -m 755 "$scratch/policy" "$policy"
+fi
+
 echo "Installing ${#names[@]} packages, which takes one to three minutes: ${names[*]}" >&2
 if ! "$here/with-progress.sh" "Installing packages" "${apt_get[@]}" -q -o DPkg::Lock::Timeout=1800 install -y --no-install-recommends "${names[@]}"; then
   echo "apt-get could not install: ${names[*]}" >&2

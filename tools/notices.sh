@@ -18,8 +18,9 @@ section() {
 echo "SPDX-License-Identifier: Apache-2.0"
 section Crema "$source_dir/LICENSE"
 
-# C++ libraries with substantial code in their headers. Shared libraries have their notices in their own packages.
-for package in /usr/share/doc/{nlohmann-json3,libcli11,libboost[0-9]*,libcaf,libspdlog,libfmt,libxxhash}-dev; do
+# C++ libraries with substantial code in their headers, except Boost, whose license exempts binaries.
+# Shared libraries have their notices in their own packages.
+for package in /usr/share/doc/{nlohmann-json3,libcli11,libcaf,libspdlog,libfmt,libxxhash}-dev; do
   section "${package##*/}" "$package/copyright"
 done
 

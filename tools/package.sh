@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
-# Builds what a release has, in build/release: the Debian packages crema and crema-dev, a list of what they are made of (CycloneDX), and
+# Builds a release in build/package: the Debian packages crema, crema-dbgsym and crema-dev, a software bill of materials (CycloneDX), and
 # the source archive. Prints the path of the package crema. The same sources give the same bytes.
-#   tools/package.sh
+#   tools/package.sh              with -O2 and debug information
+#   tools/package.sh release      packages the build of ./run.sh instead, in build/release, as the tests do
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
-build="$source_dir/build/release"
+preset=${1:-package}
+build="$source_dir/build/$preset"
 "$source_dir/tools/install-deps.sh" package
-"$source_dir/tools/build.sh" release installable manuals >&2
+"$source_dir/tools/build.sh" "$preset" installable manuals >&2
+"$source_dir/tools/notices.sh" "$build" >"$build/copyright"
 SOURCE_DATE_EPOCH=$(git -C "$source_dir" log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 version=$("$build/crema" version | cut -d ' ' -f 2)

@@ -70,7 +70,10 @@ def main(build, version):
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",
         "version": 1,
-        "metadata": {"timestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ"), "component": {"type": "application", "name": "crema", "version": version}},
+        "metadata": {
+            "timestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ"),
+            "component": {"type": "application", "name": "crema", "version": version, "licenses": [{"license": {"id": "Apache-2.0"}}]},
+        },
         "components": [*debian_packages(build), *crates(), *npm_packages()],
     }
     print(json.dumps(document, indent=1))

@@ -21,11 +21,16 @@ jobs:
       - name: Build, and see that the tag is the version
         run: |
           tools/package.sh
-          test "$(build/release/crema version)" = "crema ${GITHUB_REF_NAME#v}"
+          test "$(build/package/crema version)" = "crema ${GITHUB_REF_NAME#v}"
           tools/release-notes.sh "${GITHUB_REF_NAME#v}" >notes.md
           mkdir release
-          mv build/release/crema*.deb build/release/crema_*.cdx.json build/release/crema-*-source.tar.gz release
+          mv build/package/crema*deb build/package/crema_*.cdx.json build/package/crema-*-source.tar.gz release
           (cd release && sha256sum * >SHA256SUMS)
+      - name: Test the optimized program
+        run: |
+          tools/install-deps.sh test
+          CREMA_BIN=$PWD/build/package/crema python3 -m pytest tests/contract/test_resources.py tests/contract/test_released.py
+          CREMA_BIN=$PWD/build/package/crema python3 -m pytest tests/crash/test_crash.py
       - uses: actions/attest-build-provenance@v2
         with: { subject-path: release/* }
       - uses: softprops/action-gh-release@v2
@@ -52,3 +57,6 @@ jobs:
           provenance: true
           sbom: true
           tags: ghcr.io/${{ github.repository }}:${{ steps.version.outputs.number }}
+      - run: docker buildx build --target symbols --output . . # from the cache of the step above
+      - uses: softprops/action-gh-release@v2
+        with: { files: crema-image.debug }

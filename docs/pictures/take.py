@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes the pictures of the README and the docs from a running node. After ./test.sh, which installs the browser:
+"""Takes the pictures of the README and the docs from a running node. After ./test.sh --all, which installs the browser:
     docs/pictures/take.py
 """
 

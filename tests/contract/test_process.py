@@ -25,6 +25,13 @@ def launch(node, **options):
     wait_until(node.is_ready_or_dead, 30, "readiness")
 
 
+def test_a_crash_prints_its_stack(make_node):
+    node = make_node(prefix=["prlimit", "--core=0"])
+    node.process.send_signal(signal.SIGABRT)
+    assert node.wait_for_exit() == -signal.SIGABRT
+    assert "crema::" in node.output.read_text().partition("crashed with SIGABRT")[2]
+
+
 def test_closed_standard_streams_stay_away_from_the_data(make_node):
     node = make_node(started=False)
     launch(node, preexec_fn=lambda: [os.close(stream) for stream in (0, 1, 2)])

@@ -21,12 +21,18 @@ def included_by(header, include, *options):
 def foreign_files_of(installed):
     include = installed[0] / "include"
     standard = included_by("bits/stdc++.h", include, "-M")
-    return lambda header: {file for file in included_by(header, include, "-fsyntax-only", "-MD") - standard if not file.startswith(f"{include}/crema/")}
+    return lambda header: {file for file in included_by(header, include, "-M") - standard if not file.startswith(f"{include}/crema/")}
 
 
 @pytest.mark.parametrize("header", HEADERS)
 def test_a_public_header_needs_only_the_standard_library(foreign_files_of, header):
     assert foreign_files_of(header) == set()
+
+
+@pytest.mark.parametrize("header", HEADERS)
+def test_a_public_header_compiles_alone(installed, header):
+    include = installed[0] / "include"
+    assert f"{include}/{header}" in included_by(header, include, "-fsyntax-only", "-MD")
 
 
 def test_a_library_would_be_found(foreign_files_of):

@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -18,7 +19,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 import extract  # noqa: E402
-from crema import REPOSITORY, is_privileged, wait_until  # noqa: E402
+from crema import REPOSITORY, Node, is_privileged, wait_until  # noqa: E402
 from terminal import agrees, steps  # noqa: E402
 
 TOOLS = ("mmdebstrap", "systemd-nspawn", "nsenter", "dpkg-deb")
@@ -97,7 +98,7 @@ def blocks_of(page):
 def package():
     if "CREMA_PACKAGE" in os.environ:
         return pathlib.Path(os.environ["CREMA_PACKAGE"])
-    return pathlib.Path(subprocess.run([REPOSITORY / "tools" / "package.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
+    return pathlib.Path(subprocess.run([REPOSITORY / "tools" / "package.sh", "release"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
 
 
 @pytest.fixture(scope="module")
@@ -120,7 +121,7 @@ def machine(package, tmp_path_factory):
 def test_the_same_sources_give_the_same_package(package):
     made = [package, *package.parent.glob("crema-dev_*.deb"), *package.parent.glob("crema-*-source.tar.gz")]
     before = [file.read_bytes() for file in made]
-    subprocess.run([REPOSITORY / "tools" / "package.sh"], stdout=subprocess.DEVNULL, check=True)
+    subprocess.run([REPOSITORY / "tools" / "package.sh", "release"], stdout=subprocess.DEVNULL, check=True)
     assert len(made) >= 3 and [file.name for file, was in zip(made, before) if file.read_bytes() != was] == []
 
 
@@ -143,6 +144,27 @@ def test_the_development_package_depends_on_what_it_links(package, tmp_path):
         assert depends & {owner, *re.split(r"[, ]+", Machine.run("dpkg-query", "--show", "--showformat=${Provides}", owner))}, owner
     assert not [name for name in depends if name.endswith("-dev") or name in ("crema", "systemd", "nodejs", "cargo")]
     assert (tmp_path / "usr/include/crema/serve.hpp").is_file() and (tmp_path / "usr/lib/crema/libcrema_testing.a").is_file()
+
+
+def test_the_licenses_are_included(package, tmp_path):
+    Machine.run("dpkg-deb", "--extract", package, tmp_path)
+    notices = dict(re.findall(r"^======== (\S+)[^\n]*\n(.*?)(?=^======== |\Z)", (tmp_path / "usr/share/doc/crema/copyright").read_text(), re.M | re.S))
+    assert "Apache License" in notices["Crema"]
+    for part in ("nlohmann-json3-dev", "libcli11-dev", "bytes", "preact"):
+        assert "Copyright" in notices[part], part
+
+
+def test_the_symbols_resolve_the_stack_trace_of_a_crash(package, tmp_path):
+    for file in (package, package.with_name(package.stem.replace("crema_", "crema-dbgsym_") + ".ddeb")):
+        Machine.run("dpkg-deb", "--extract", file, tmp_path)
+    node = Node(tmp_path, binary=tmp_path / "usr/bin/crema", prefix=["prlimit", "--core=0"]).start()
+    node.process.send_signal(signal.SIGABRT)
+    node.wait_for_exit()
+    trace = node.output.read_text()
+    offsets = re.findall(r"crema\+(0x\w+)", trace)
+    assert offsets and "crema::serve(" not in trace  # the program is stripped
+    [symbols] = tmp_path.glob("usr/lib/debug/.build-id/*/*.debug")
+    assert "crema::serve(" in Machine.run("addr2line", "-Cfip", "-e", symbols, *offsets)
 
 
 @pytest.mark.parametrize("page", ["install.md", "backup.md"])

@@ -65,6 +65,26 @@ def test_who_has_one_of_two_gets_no_other(machine):
     assert "libboost-url-dev" not in installed(machine)
 
 
+def test_the_default_tests_install_no_server_or_browser(machine):
+    distribution(machine, ["python3-pytest", "nginx", "postgresql", "chromium"])
+    assert machine.run("install-deps.sh", "test").returncode == 0
+    assert {"python3-pytest", "nginx", "postgresql", "chromium"} & set(installed(machine)) == {"python3-pytest"}
+
+
+@pytest.mark.parametrize("apt_exit_code", [0, 1])
+def test_a_new_server_is_neither_started_nor_enabled(machine, tmp_path, apt_exit_code):
+    policy, calls = tmp_path / "policy-rc.d", tmp_path / "calls"
+    distribution(machine, ["nginx", "postgresql"])
+    machine.has("apt-get", f"[[ $* == *' install '* ]] || exit 0; {policy}; echo policy $? >{calls}; exit {apt_exit_code}")
+    machine.has("dpkg-query", f"""[[ $1 == -L ]] && printf '%s\\n' /etc/init.d/$2 /lib/systemd/system/$2.service && exit
+        echo postgresql installed; [[ ! -e {calls} ]] || echo nginx installed""")
+    for command in ("systemctl", "update-rc.d"):
+        machine.has(command, f'[[ $2 == stop ]] || echo "$@" >>{calls}')
+    assert machine.run("install-deps.sh", "all", CREMA_POLICY_RC=policy).returncode == apt_exit_code
+    assert calls.read_text().splitlines() == ["policy 101", "nginx disable", "--quiet disable nginx.service"]
+    assert not policy.exists()
+
+
 def test_who_is_not_root_is_told_what_root_has_to_install(machine):
     distribution(machine, ["libboost-url-dev", "g++"])
     machine.has("id", "echo 1000")

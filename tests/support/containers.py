@@ -5,7 +5,7 @@ import subprocess
 
 from crema import BINARY, REPOSITORY
 
-COPIED_STAGE = "FROM scratch AS built\nCOPY crema /crema\n\n"
+COPIED_STAGE = "FROM scratch AS built\nCOPY crema copyright /\n\n"
 ENGINE = """[engine]
 runtime = "runc"
 [network]
@@ -48,7 +48,8 @@ class Podman:
         self.run("podman", "import", "base.tar", "debian:bookworm-slim")
 
     def make_crema(self, name):
-        """The shipped Dockerfile with the binary under test: only its first stage, which builds it, is left out."""
+        """The shipped Dockerfile with the binary under test: only its last stage is used."""
         self.run("strip", "-o", "crema", BINARY)
+        (self.directory / "copyright").write_text(self.run(REPOSITORY / "tools" / "notices.sh", BINARY.parent))
         shipped = (REPOSITORY / "Dockerfile").read_text()
-        self.build(name, COPIED_STAGE + shipped[shipped.index("FROM", shipped.index("FROM") + 1):])
+        self.build(name, COPIED_STAGE + shipped[shipped.rindex("FROM"):])

@@ -106,6 +106,8 @@ class Context:
 class Node:
     """One `crema serve`. Its data directory and port outlive a restart. `prefix`: of its command, where it runs in a place of its own."""
 
+    base_settings = {"http.drainDelayMs": 0}
+
     def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=(), binary=None):
         self.binary = binary or BINARY
         assert self.binary.exists(), f"{self.binary} is not built: build it or set CREMA_BIN"
@@ -123,7 +125,7 @@ class Node:
         line = [*self.prefix, str(self.binary), "serve", self.system, "--data", str(self.data), "--listen", f"{self.host}:{self.port}"]
         if self.config:
             line += ["--config", str(self.config)]
-        for name, value in {"http.drainDelayMs": 0, **self.settings}.items():
+        for name, value in {**self.base_settings, **self.settings}.items():
             line += ["--set", f"{name}={value}"]
         return line
 

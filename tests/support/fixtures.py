@@ -11,6 +11,9 @@ from cluster import BalancedCluster
 from crema import Node, make_random
 from sandbox import Sandbox
 
+# A new node fills two log segments with zeros. At the default size, that is a large part of a short test.
+Node.base_settings["data.logSegmentBytes"] = 2 << 20
+
 
 @pytest.fixture
 def rng():

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the tools of this folder, pinned by package-lock.json and requirements.txt, below build/tools; says nothing when they are there.
-# Python's go into python/, JavaScript's into node_modules/. Debian's packages for both: tools/install-deps.sh test.
+# Python's go into python/, JavaScript's into node_modules/. Debian's packages for both: tools/install-deps.sh all.
 # Java's go into java/: openapi-generator, and below lib/ what a client takes that it has made.
 # Of Debian's package prometheus only the programs are taken, as installing the package would start a server.
 set -euo pipefail

@@ -5,7 +5,7 @@
 find_program(CLANG_FORMAT NAMES clang-format clang-format-14)
 find_program(CLANG_TIDY NAMES clang-tidy clang-tidy-14)
 if(NOT CLANG_FORMAT OR NOT CLANG_TIDY)
-  add_custom_target(check COMMAND ${CMAKE_COMMAND} -E echo "clang-format and clang-tidy are missing: tools/install-deps.sh test"
+  add_custom_target(check COMMAND ${CMAKE_COMMAND} -E echo "clang-format and clang-tidy are missing: tools/install-deps.sh all"
                     COMMAND ${CMAKE_COMMAND} -E false VERBATIM)
   return()
 endif()

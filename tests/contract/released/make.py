@@ -1,13 +1,14 @@
 #!/usr/bin/python3
-"""Writes a data directory of each system as the present crema leaves it when it is killed: what later versions must still read.
+"""Saves data of the current build, which later versions must be able to use (docs/compatibility.md).
 
-    tests/contract/released/make.py 0.1       writes 0.1-cafeteria.tar.gz …: once, with the release 0.1
+    tests/contract/released/make.py 0.1       writes 0.1-cafeteria.tar.gz and so on; never run it again after that release
 
-With the data goes events.json: what the node told of it. test_released.py starts a node on each.
+Each archive has the data directory of a killed node, a backup, the same data in three shards, and the events and rows that the API returned.
 """
 
 import json
 import pathlib
+import shutil
 import sys
 import tarfile
 import tempfile
@@ -15,24 +16,46 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "support"))
 
-from crema import Node, all_events, nothing_under_way  # noqa: E402
+from crema import Node, all_events, nothing_under_way, run  # noqa: E402
 from samples import SETTINGS, SYSTEMS, Sample  # noqa: E402
 
 SMALL = {"data.logSegmentBytes": 65536, "data.preallocateBytes": 0}
 
 
+def crema(*arguments):
+    done = run(*arguments)
+    assert done.returncode == 0, done.stderr
+
+
+def without_logs_and_owner(entry):
+    entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
+    return None if "/logs" in entry.name else entry
+
+
+def write_data(system, directory):
+    node = Node(directory, {**SETTINGS, **SMALL, **SYSTEMS[system].settings}, system=system).start()
+    try:
+        sample = Sample(node)
+        assert system != "cafeteria" or node.post("/orders/3/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok  # ends its timer
+        nothing_under_way(node)
+        rows = {name: [{field: row[field] for field in row if field != "_links"} for row in sample.rows(name)] for name in sample.collections}
+        (directory / "expected.json").write_text(json.dumps({"events": all_events(node), "rows": rows}))
+        node.kill9()
+        shutil.copytree(node.data, directory / "killed")  # before the backup, which moves the log's entries to the data file
+        crema("backup", directory / "backup", "--url", node.start().base, "--token", SETTINGS["http.managementToken"])
+    finally:
+        node.kill9()
+    crema("restore", directory / "backup", "--data", directory / "shards", "--shards", 3, "--system", system,
+          *(f"--set={name}={value}" for name, value in SMALL.items()))
+
+
 def main(version):
-    for system, sample in SYSTEMS.items():
+    for system in SYSTEMS:
         with tempfile.TemporaryDirectory() as directory:
-            node = Node(directory, {**SETTINGS, **SMALL, **sample.settings}, system=system).start()
-            Sample(node)
-            assert system != "cafeteria" or node.post("/orders/3/pay", json={"paymentMethod": "Cash", "amt": 1000}).ok  # ends its timer
-            nothing_under_way(node)
-            events = all_events(node)
-            node.kill9()
-            (node.data / "events.json").write_text(json.dumps(events))
+            write_data(system, pathlib.Path(directory))
             with tarfile.open(HERE / f"{version}-{system}.tar.gz", "w:gz") as archive:
-                archive.add(node.data, "data", filter=lambda entry: None if "/logs" in entry.name else entry)
+                for name in ("killed", "backup", "shards", "expected.json"):
+                    archive.add(f"{directory}/{name}", name, filter=without_logs_and_owner)
 
 
 if __name__ == "__main__":

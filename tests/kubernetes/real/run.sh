@@ -15,7 +15,7 @@ state=$tools/state
 [[ -x $CREMA_BIN ]] || { echo "$CREMA_BIN is not built: run tools/build.sh release crema, or set CREMA_BIN." >&2; exit 1; }
 [[ $# -gt 0 ]] || set -- /usr/bin/python3 -m pytest -v -p no:cacheprovider "$here/exercises.py"
 
-"$source_dir/tools/install-deps.sh" test
+"$source_dir/tools/install-deps.sh" soak
 mkdir -p "$tools/bin"
 ln -sf "$CREMA_BIN" "$tools/bin/crema"
 
