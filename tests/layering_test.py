@@ -36,6 +36,7 @@ LIBRARIES = {
     "catch2/": "Catch2",
     "sanitizer/": "the sanitizers",
     "systemd/": "libsystemd",
+    "absl/debugging/": "Abseil",
     "postgresql/": "libpq",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
@@ -66,7 +67,7 @@ RULES = {
     "kakaotalk": Rule([], ["nlohmann/json"], posix=False),
     "base/text": Rule(["base/text"], posix=False, public=False),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
-    "base/process": Rule(["base/process"], ["libsystemd"], public=False),
+    "base/process": Rule(["base/process"], ["Abseil", "libsystemd"], public=False),
     "base/tls": Rule(["base/process", "base/tls"], ["Boost", "OpenSSL"], public=False),
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
                            only={"spdlog": lambda path: path.startswith("base/telemetry/log") and path != "base/telemetry/log.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
