@@ -87,6 +87,13 @@ class snapshot {
   virtual std::optional<std::string_view> get(table t, std::string_view key) const = 0;
   virtual std::unique_ptr<cursor> open(table t) const = 0;
   virtual std::uint64_t count(table t) const = 0;
+  /// The number of keys in [first, end). Exact up to `most`; if there are more, any larger number.
+  virtual std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const {
+    std::uint64_t keys = 0;
+    const auto at = open(t);
+    for (bool there = at->seek(first); there && at->key() < end && ++keys <= most;) there = at->next();
+    return keys;
+  }
 };
 
 /// Sees its own changes. Without commit() it leaves no trace. What its get() returned dies with the next put or erase.

@@ -13,6 +13,9 @@ class held_snapshot final : public storage::snapshot {
   std::optional<std::string_view> get(storage::table t, std::string_view key) const override { return of_->get(t, key); }
   std::unique_ptr<storage::cursor> open(storage::table t) const override { return of_->open(t); }
   std::uint64_t count(storage::table t) const override { return of_->count(t); }
+  std::uint64_t count_range(storage::table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
+    return of_->count_range(t, first, end, most);
+  }
 
  private:
   const std::shared_lock<std::shared_mutex> lock_;  // let go of after the snapshot

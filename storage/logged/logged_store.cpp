@@ -81,6 +81,15 @@ class merged_snapshot final : public snapshot {
     age_.check();
     return count_merged(*below_, over_, t);
   }
+  // The state store counts faster, up to the first key that a memtable changes.
+  std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
+    age_.check();
+    auto unchanged_end = end;
+    for (const auto& one : over_)
+      if (const auto* const changed = one.changes->of(t).first_from(first)) unchanged_end = std::min(unchanged_end, changed->key());
+    const auto keys = below_->count_range(t, first, unchanged_end, most);
+    return keys > most || unchanged_end == end ? keys : keys + snapshot::count_range(t, unchanged_end, end, most - keys);
+  }
 
  private:
   const snapshot_age age_;

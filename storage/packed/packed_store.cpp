@@ -370,6 +370,25 @@ class packed_snapshot final : public snapshot {
     return t == packed_table ? std::make_unique<packed_cursor>(below_->open(t), nullptr) : below_->open(t);
   }
   std::uint64_t count(table t) const override { return t == packed_table ? count_entries(*below_) : below_->count(t); }
+  // Only the blocks at the two ends of the range are decoded.
+  std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
+    if (t != packed_table) return below_->count_range(t, first, end, most);
+    std::uint64_t keys = 0;
+    std::string block;
+    const auto rows = below_->open(packed_table);
+    for (bool there = seek_block(*rows, first) || rows->seek({}); there && rows->key() < end && keys <= most;) {
+      const bool begins_inside = rows->key() >= first;
+      block = rows->value();
+      there = rows->next();
+      readable([&] {
+        if (begins_inside && there && rows->key() <= end)
+          keys += entries_in_block(block);
+        else
+          for (entry_walk in(block); in.next() && in.key() < end;) keys += in.key() >= first ? 1U : 0U;
+      });
+    }
+    return keys;
+  }
 
  private:
   const std::unique_ptr<snapshot> below_;

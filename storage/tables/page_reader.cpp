@@ -131,7 +131,12 @@ class page_reader {
   std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
     if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
     std::uint64_t size = 0;
-    for (const auto& range : path.ranges) scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+    for (const auto& range : path.ranges) {
+      if (implicit_candidate(*path.finder, *resource_.row, range.leading))
+        scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+      else if (range.first < range.end && size <= most)
+        size += s_.count_range(table::index, range.first, range.end, most - size);
+    }
     return size;
   }
 

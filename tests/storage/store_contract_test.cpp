@@ -165,6 +165,32 @@ TEMPLATE_TEST_CASE("store: what is committed is read, in its own table, also aft
   }
 }
 
+TEMPLATE_TEST_CASE("store: a range is counted exactly up to a limit, also after recent changes", "", EVERY_STORE) {
+  TestType bed;
+  const auto key = [](int n) { return std::to_string(n) + "-key"; };
+  model all;
+  for (int n = 12; n < 60; n += 2) all[key(n)] = "value";
+  put_all(*bed.s, table::index, all);
+  bed.reopen();
+  {
+    const auto tx = bed.s->write();
+    tx->put(table::index, key(45), all[key(45)]);
+    for (const int n : {40, 50}) {
+      tx->erase(table::index, key(n));
+      all.erase(key(n));
+    }
+    tx->commit();
+  }
+  const auto now = bed.s->read();
+  for (int first = 10; first < 62; ++first)
+    for (int end = first; end < 62; ++end)
+      for (const std::uint64_t most : {0U, 7U, 100U}) {
+        const auto keys = static_cast<std::uint64_t>(std::distance(all.lower_bound(key(first)), all.lower_bound(key(end))));
+        CAPTURE(first, end, most);
+        REQUIRE(std::min(now->count_range(table::index, key(first), key(end), most), most + 1) == std::min(keys, most + 1));
+      }
+}
+
 TEMPLATE_TEST_CASE("store: a value is replaced and erased", "", EVERY_STORE) {
   TestType bed;
   put_all(*bed.s, table::index, {{"a", "1"}, {"b", "2"}});
