@@ -83,7 +83,7 @@ struct verify_report {
 
 /// Compares everything that is derived with what the journal derives. Never modifies; damage is a fault in the report, and only what
 /// keeps the store from being read at all is thrown (storage_error). Reads the journal once, and again only for each `aggregates_max`
-/// that are half-way at one time. Memory: those, the view rows that later records change, and a bit for each other view row.
+/// that are half-way at one time. Memory: those, a tenth as many rows of each view, and a bit for each other view row.
 inline constexpr std::size_t verify_aggregates_max = 1'000'000;
 verify_report verify(const store& s, const system_declaration& system, const job_options& job = progress_to_stderr,
                      std::size_t aggregates_max = verify_aggregates_max);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/codec.hpp"
+#include "storage/maintenance/spill_memory.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/layout.hpp"
 #include "storage/tables/sweep_cursor.hpp"
@@ -93,7 +94,7 @@ class open_sweeps {
 class joined_shards {
  public:
   using taker = std::function<void(journal_record)>;
-  joined_shards(shard_id shards, std::uint16_t partitions) : partitions_(partitions), places_(shards) {}
+  joined_shards(shard_id shards, std::uint16_t partitions) : partitions_(partitions), places_(shards, memory_.resource()) {}
 
   void take(journal_record r, shard_id from, const taker& give) {
     last_ = r.at;
@@ -185,9 +186,10 @@ class joined_shards {
   }
 
   const std::uint16_t partitions_;
-  std::vector<std::vector<place>> places_;                                               // by shard, in order
+  spill_memory memory_;
+  std::pmr::vector<std::pmr::deque<place>> places_;                                      // by shard, in order
   std::map<std::tuple<shard_id, shard_id, std::uint16_t>, std::deque<on_its_way>> way_;  // from, to, context
-  std::map<std::pair<shard_id, message_id>, lane> timers_;                               // the new lanes of those with a name
+  std::pmr::map<std::pair<shard_id, message_id>, lane> timers_{memory_.resource()};      // the new lanes of those with a name
   std::uint64_t next_ = 1;
   timestamp last_;
 };
@@ -414,10 +416,11 @@ class divided_shards {
   const std::vector<std::uint16_t> families_;
   decltype(old_homes::keys) keys_;
   std::vector<std::vector<std::uint8_t>> homes_;  // by context and number: the shard, + 1; 0: no such aggregate
-  std::vector<note> notes_;                       // by sequence
-  std::map<message_id, lane> timers_;             // the new lanes of those with a name
-  std::set<message_id> waiting_;                  // messages that are not consumed …
-  std::map<message_id, shard_id> consumed_in_;    // … or are, in another shard
+  spill_memory memory_;
+  std::pmr::deque<note> notes_{memory_.resource()};                      // by sequence
+  std::pmr::map<message_id, lane> timers_{memory_.resource()};           // the new lanes of those with a name
+  std::pmr::set<message_id> waiting_{memory_.resource()};                // messages that are not consumed …
+  std::pmr::map<message_id, shard_id> consumed_in_{memory_.resource()};  // … or are, in another shard
 };
 
 }  // namespace

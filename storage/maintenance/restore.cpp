@@ -19,8 +19,9 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/redistribution.hpp"
+#include "storage/maintenance/replay.hpp"
 #include "storage/maintenance/shard_set.hpp"
-#include "storage/maintenance/view_writer.hpp"
+#include "storage/maintenance/spill_memory.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -30,7 +31,6 @@
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/schedule_marks.hpp"
 #include "storage/tables/stored_schema.hpp"
-#include "storage/tables/used_numbers.hpp"
 
 namespace crema::storage {
 
@@ -97,8 +97,6 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-constexpr std::size_t batch_records = 2048;  // written by one transaction; bounds the memory too
-
 void check_empty(const store& to) {
   const auto now = to.read();
   if (being_made(*now) == making::restored)
@@ -132,7 +130,7 @@ bool keep_notification_ids(journal_record& r, const history_list& histories) {
 }
 
 // Gives every phone number its canonical spelling. Aggregates whose keys were two spellings of one number become one, under the number of
-// the older (ADR 75). Memory: the keys of all aggregates that have one.
+// the older (ADR 75).
 class respelling {
  public:
   explicit respelling(const system_declaration& system) : system_(system) {}
@@ -144,7 +142,7 @@ class respelling {
     if (r.events.empty() || r.subject.key.empty()) return;
     auto now = r.subject;
     respell(now);
-    numbers_.emplace(key{now.context, now.key}, now.id);
+    numbers_.try_emplace({now.context, std::pmr::string(now.key)}, now.id);
     if (now.id != r.subject.id) merged_.try_emplace({now.context, now.id});
   }
 
@@ -208,126 +206,15 @@ class respelling {
   void respell(address& a) const {
     if (a.key.empty()) return;
     if (const auto found = new_keys_.find({a.context, a.key}); found != new_keys_.end()) a.key = found->second;
-    if (const auto found = numbers_.find({a.context, a.key}); found != numbers_.end() && a.id != 0) a.id = found->second;
+    if (const auto found = numbers_.find({a.context, std::pmr::string(a.key)}); found != numbers_.end() && a.id != 0) a.id = found->second;
   }
 
   const system_declaration& system_;
   std::map<std::string, std::string, std::less<>> canonical_;  // by another spelling
   std::map<key, std::string> new_keys_;
-  std::map<key, std::uint64_t> numbers_;  // by new key
+  spill_memory memory_;
+  std::pmr::map<std::pair<std::uint16_t, std::pmr::string>, std::uint64_t> numbers_{memory_.resource()};  // by new key
   std::map<std::pair<std::uint16_t, std::uint64_t>, merged> merged_;
-};
-
-// Replays records into `to`, deriving again what a live step derives. One pipeline stage writes them with their rows, others the views.
-class replay {
- public:
-  /// The views of a copy are left alone: they may be behind its journal, and a node goes on from their checkpoints.
-  enum class onto : bool { empty, copy };
-
-  replay(store& to, const system_declaration& system, const job_options& job, onto target = onto::empty)
-      : to_(to), system_(system), journal_(to, system), used_(system.contexts.size()), stage_(job) {
-    if (target == onto::empty)
-      views_.emplace(to, writing_, system, job);
-    else
-      for (auto& numbers : used_) numbers.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
-  }
-
-  void take(batched_record r) {
-    end_ = std::max(end_, r.record->sequence + r.record->width());
-    taken_.push_back(std::move(r));
-    if (taken_.size() == record_batch_size) pass_on();
-  }
-
-  /// The first sequence that it has nothing for.
-  std::uint64_t end() const noexcept { return end_; }
-
-  /// Returns what view_writer::finish() does.
-  std::optional<std::string> finish() {
-    pass_on();
-    stage_.post([this] { flush(); });
-    stage_.wait();
-    return views_ ? views_->finish() : std::nullopt;
-  }
-
- private:
-  void pass_on() {
-    const auto records = std::make_shared<record_batch>(std::exchange(taken_, {}));
-    taken_.reserve(record_batch_size);
-    if (views_) views_->take(records);
-    stage_.post([this, records] {
-      for (auto& r : *records) add(r.record, std::move(r.body));
-    });
-  }
-
-  void add(const std::shared_ptr<journal_record>& r, std::string stored_body) {
-    auto& item = batch_.emplace_back();
-    item.record = r;
-    item.body = stored_body.empty() ? encode_body(*r, journal_.types()) : std::move(stored_body);
-    if ((!r->events.empty() || r->idempotency) && !system_.contexts[r->subject.context].is_removed) derive(item, *r);
-    if (batch_.size() == batch_records) flush();
-  }
-
-  void flush() {
-    if (const std::lock_guard lock(writing_); !batch_.empty()) journal_.write(batch_);
-    batch_.clear();
-    touched_.clear();
-  }
-
-  struct aggregate {
-    value state;
-    std::uint64_t version = 0;
-    bool archived = false;
-    timestamp created{};
-  };
-
-  const context_declaration& context_of(const journal_record& r) const {
-    if (system_.contexts[r.subject.context].state == nullptr)
-      throw storage_error(storage_errc::corrupt,
-                          "record " + std::to_string(r.sequence) + " names a context that this system does not have");
-    return system_.contexts[r.subject.context];
-  }
-
-  aggregate& find(const context_declaration& context, std::uint64_t id) {
-    const auto [at, fresh] = touched_.try_emplace({context.index, id});
-    auto& a = at->second;
-    if (!fresh) return a;
-    if (used_[context.index].may_have(id)) {
-      const auto now = to_.read();
-      if (auto row = read_row(*now, *context.state, context.resource->id, id))
-        a = {std::move(row->row), row->version, false, row->created};
-      else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
-        a = {std::move(archived->row), archived->version, true, archived->created};
-    }
-    used_[context.index].add(id);
-    if (!a.state) a.state = value(*context.state, context.state->make());
-    return a;
-  }
-
-  void derive(commit_item& item, const journal_record& r) {
-    const auto& context = context_of(r);
-    auto& a = find(context, r.subject.id);
-    if (a.version == 0 && keeps_times_) a.created = r.at;
-    const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
-    if (r.events.empty()) return derive_same_row(item, before);
-    auto next = context.state->copy(a.state.data());
-    fold(context, next.get(), r.events);
-    const value after(*context.state, std::move(next));
-    derive_rows(item, before, after, r.version);
-    a = {after, r.version, context.archived && context.archived(after.data()), a.created};
-  }
-
-  store& to_;
-  const system_declaration& system_;
-  journal_writer journal_;
-  const bool keeps_times_ = keeps_creation_times(*to_.read());
-  std::vector<commit_item> batch_;
-  boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> touched_;  // in this batch: `to_` does not have them yet
-  std::vector<used_numbers> used_;                                                         // by context
-  record_batch taken_;  // this and end_ are the caller's, all above is the stage's
-  std::uint64_t end_ = journal_.next_sequence();
-  std::mutex writing_;
-  std::optional<view_writer> views_;
-  pipeline_stage stage_;
 };
 
 // One pass over the records up to the target: follows their chains of checksums, and counts them.

@@ -369,7 +369,7 @@ class parallel_checks {
           const auto checkpoint = in.now.get(table::meta, checkpoint_key(v.resource.id.id));
           const auto position = checkpoint ? wire::reader(*checkpoint).varint() : 0;
           auto& p = positions_.size() < job.cores ? add_part() : parts_[first_of_views + positions_.size() % job.cores];
-          p.checks.push_back(make_view_check(p.in, v, position));
+          p.checks.push_back(make_view_check(p.in, v, position, aggregates_max / 10));
           positions_.emplace_back(&v, position);
         });
     auto& scanner = add_part();

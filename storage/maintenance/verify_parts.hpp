@@ -89,8 +89,9 @@ class rows_check {
 /// Of one of 2 ^ `share_bits` shares of the aggregates.
 std::unique_ptr<rows_check> make_aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
-/// Records from `position` on are not in the view's rows yet.
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position);
+/// Records from `position` on are not in the view's rows yet. Beyond `rows_max` decoded rows, it uses spill_memory.
+std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position,
+                                            std::size_t rows_max);
 
 /// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
 void look_at_builds(verify_scope& in);

@@ -5,6 +5,7 @@
 #include <set>
 #include <stdexcept>
 
+#include "storage/maintenance/spill_memory.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/implicit_entry.hpp"
@@ -18,13 +19,15 @@ namespace {
 // The rows that the journal has led to so far.
 //
 // Problem: a projection reads its earlier rows, and a copy of the view does not fit in memory. Solution: a row that equals the stored one
-// is *matched*. It takes one bit, and is read from the store when it is needed again. Only rows that later records change stay in memory.
+// is *matched*. It takes one bit, and is read from the store when it is needed again. Rows that later records change stay in memory,
+// or are spilled.
 class expected_rows final : public row_store {
  public:
   expected_rows(const verify_scope& in, const view_declaration& view) : in_(in), view_(view), resource_(view.resource) {}
 
   value get(std::uint64_t id) override {
     if (const auto at = unmatched_.find(id); at != unmatched_.end()) return at->second;
+    if (const auto at = spilled_.find(id); at != spilled_.end()) return decode_row(*resource_.row, id, at->second).row;
     return is_matched(id) ? stored(id) : value();
   }
 
@@ -37,9 +40,10 @@ class expected_rows final : public row_store {
     }
     for (auto& [finder, index] : searched_) {
       if (!was_matched && is_found_alike(resource_, finder, before, row)) continue;
-      for (const auto& key : keys_of(finder, id, before)) index.keys.erase(key);
-      for (auto& key : keys_of(finder, id, row)) index.keys.insert(std::move(key));
+      for (const auto& key : keys_of(finder, id, before)) index.erase(key);
+      for (const auto& key : keys_of(finder, id, row)) index.keys.emplace(key);
     }
+    spilled_.erase(id);
     if (!row) return (void)unmatched_.erase(id);
     unmatched_[id] = std::move(row);
     changed_.push_back(id);
@@ -56,7 +60,8 @@ class expected_rows final : public row_store {
     auto& index = searched(finder);
     const bool by_number = arguments.size() == declared->fields.size();
     auto key = index.has_all ? std::string() : last_matched(finder, prefix, by_number ? prefix + number_key(highest_matched_) + '\0' : end);
-    if (auto at = index.keys.lower_bound(end); at != index.keys.begin() && (--at)->starts_with(prefix)) key = std::max(key, *at);
+    if (auto at = index.keys.lower_bound(std::string_view(end)); at != index.keys.begin() && (--at)->starts_with(prefix))
+      key = std::max(key, std::string(*at));
     if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))
       key = std::max(key, prefix + number_key(*id));
     return key.empty() ? value() : get(tail_number(key));
@@ -64,7 +69,8 @@ class expected_rows final : public row_store {
 
   std::size_t changes() const noexcept { return changed_.size(); }
 
-  void match_changed_rows() {
+  // Spills the unmatched rows if more than `rows_max` remain.
+  void match_changed_rows(std::size_t rows_max) {
     std::ranges::sort(changed_);
     changed_.erase(std::unique(changed_.begin(), changed_.end()), changed_.end());
     for (const auto id : changed_) {
@@ -75,26 +81,29 @@ class expected_rows final : public row_store {
       in_.totals.index_digest += index_digest_of(resource_, id, at->second);
       for (auto& [finder, index] : searched_)
         if (!index.has_all)
-          for (const auto& key : keys_of(finder, id, at->second)) index.keys.erase(key);
+          for (const auto& key : keys_of(finder, id, at->second)) index.erase(key);
       unmatched_.erase(at);
     }
     changed_.clear();
+    if (unmatched_.size() <= rows_max) return;
+    for (const auto& [id, row] : unmatched_) spilled_.try_emplace(id, encode_row({}, row));
+    unmatched_.clear();
   }
 
   // After the last record.
   void report_differences() {
-    match_changed_rows();
-    std::uint64_t rows = unmatched_.size();
+    match_changed_rows(0);
+    std::uint64_t rows = spilled_.size();
     for (const auto& [page, bits] : matched_) rows += bits.count();
     const auto of = [&](std::uint64_t id) { return "The view row " + view_.name + "/" + std::to_string(id); };
     for_each_row(in_, resource_, [&](std::uint64_t id, const cursor& at) {
       ++in_.report.view_rows;
       if (is_matched(id)) return;
-      const bool is_expected = unmatched_.erase(id) > 0;
+      const bool is_expected = spilled_.erase(id) > 0;
       (void)at.value();  // a wrong checksum is the better message
       in_.fault(of(id) + " is not what the journal leads to" + (is_expected ? "." : ": there should be none."));
     });
-    for (const auto& [id, row] : unmatched_) in_.fault(of(id) + " is missing.");
+    for (const auto& [id, row] : spilled_) in_.fault(of(id) + " is missing.");
     for (const auto& [key, number] : {std::pair(row_count_key(resource_.id), rows), {view_number_key(resource_.id.id), last_number_}})
       if (read_number(in_.now, table::meta, key).value_or(0) != number)
         in_.fault("The number '" + key + "' of view '" + view_.name + "' is not what the journal leads to.");
@@ -106,7 +115,12 @@ class expected_rows final : public row_store {
 
   // Of a finder that the projection searches: the keys of the unmatched rows. The stored index has those of the others.
   struct searched_index {
-    std::set<std::string> keys;
+    explicit searched_index(spill_memory& memory) : keys(memory.resource()) {}
+    void erase(std::string_view key) {
+      if (const auto at = keys.find(key); at != keys.end()) keys.erase(at);
+    }
+
+    std::pmr::set<std::pmr::string, std::less<>> keys;
     bool has_all = false;  // also those of matched rows: the stored index is unfinished, or slow to search
     std::uint64_t searches = 0, skipped = 0;
   };
@@ -135,13 +149,15 @@ class expected_rows final : public row_store {
   }
 
   searched_index& searched(std::size_t finder) {
-    const auto [at, is_first] = searched_.try_emplace(finder);
+    const auto [at, is_first] = searched_.try_emplace(finder, memory_);
     auto& index = at->second;
     const auto add = [&](std::uint64_t id) {
-      for (auto& key : keys_of(finder, id, get(id))) index.keys.insert(std::move(key));
+      for (const auto& key : keys_of(finder, id, get(id))) index.keys.emplace(key);
     };
-    if (is_first)
+    if (is_first) {
       for (const auto& [id, row] : unmatched_) add(id);
+      for (const auto& [id, row] : spilled_) add(id);
+    }
     const bool needs_all = is_first ? in_.phase_of({resource_.id, resource_.finders[finder].id}) != build_phase::complete
                                     : index.skipped > ++index.searches * skipped_per_search_max;
     if (needs_all && !std::exchange(index.has_all, true))
@@ -155,7 +171,7 @@ class expected_rows final : public row_store {
   std::string last_matched(std::size_t finder, const std::string& prefix, const std::string& before) {
     if (!stored_index_) stored_index_ = in_.now.open(table::index);
     auto& at = *stored_index_;
-    for (bool there = at.seek_before(before); there && at.key().starts_with(prefix); there = at.prev(), ++searched_[finder].skipped)
+    for (bool there = at.seek_before(before); there && at.key().starts_with(prefix); there = at.prev(), ++searched_.at(finder).skipped)
       if (is_matched(tail_number(at.key()))) return std::string(at.key());
     return {};
   }
@@ -166,6 +182,8 @@ class expected_rows final : public row_store {
   const shard_place place_ = read_shard_place(in_.now);
   boost::unordered_flat_map<std::uint64_t, std::bitset<page_bits>> matched_;
   boost::unordered_flat_map<std::uint64_t, value> unmatched_;
+  spill_memory memory_;
+  std::pmr::map<std::uint64_t, std::pmr::string> spilled_{memory_.resource()};  // further unmatched rows, encoded
   std::vector<std::uint64_t> changed_;
   std::map<std::size_t, searched_index> searched_;  // by finder
   std::unique_ptr<cursor> stored_index_;
@@ -174,13 +192,13 @@ class expected_rows final : public row_store {
 
 class view_check final : public rows_check {
  public:
-  view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position)
-      : in_(in), view_(view), position_(position), shown_({&view}), rows_(in, view) {}
+  view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max)
+      : in_(in), view_(view), position_(position), rows_max_(rows_max), shown_({&view}), rows_(in, view) {}
 
   void take(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
     for (const auto& r : shown_.take_in(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
-    if (rows_.changes() >= changes_per_match) rows_.match_changed_rows();
+    if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot take in " + place_of(*record) + " and was not compared: " + e.what() + ".");
     has_ended_ = true;
@@ -197,6 +215,7 @@ class view_check final : public rows_check {
   const verify_scope& in_;
   const view_declaration& view_;
   const std::uint64_t position_;
+  const std::size_t rows_max_;
   shown_records shown_;
   expected_rows rows_;
   bool has_ended_ = false;
@@ -204,8 +223,9 @@ class view_check final : public rows_check {
 
 }  // namespace
 
-std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position) {
-  return std::make_unique<view_check>(in, view, position);
+std::unique_ptr<rows_check> make_view_check(const verify_scope& in, const view_declaration& view, std::uint64_t position,
+                                            std::size_t rows_max) {
+  return std::make_unique<view_check>(in, view, position, rows_max);
 }
 
 }  // namespace crema::storage
