@@ -2,6 +2,8 @@
 // Pure functions: any thread.
 #include "core/json.hpp"
 
+#include <cctz/time_zone.h>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -149,40 +151,15 @@ std::string text_by(Put put) {
   return text;
 }
 
-// Takes a fixed number of digits off the front.
-bool take_digits(std::string_view& text, std::size_t count, int& out) {
-  if (text.size() < count) return false;
-  out = 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    if (text[i] < '0' || text[i] > '9') return false;
-    out = out * 10 + (text[i] - '0');
-  }
-  text.remove_prefix(count);
-  return true;
-}
-
-// ".716", ".7", ".716123456": milliseconds are kept, the rest is dropped. No fraction is none.
-bool take_fraction(std::string_view& text, int& ms) {
-  ms = 0;
-  if (!take(text, '.')) return true;
-  int digits = 0;
-  for (; !text.empty() && text.front() >= '0' && text.front() <= '9' && digits < 9; text.remove_prefix(1), ++digits)
-    if (digits < 3) ms = ms * 10 + (text.front() - '0');
-  for (int missing = digits; missing < 3; ++missing) ms *= 10;
-  return digits > 0;
-}
-
-// "Z", "+0000", "+00:00". A text without a zone is not a point in time.
-bool take_zone(std::string_view& text, int& minutes_east) {
-  minutes_east = 0;
-  if (take(text, 'Z')) return true;
-  const bool west = take(text, '-');
-  int hours = 0, minutes = 0;
-  if (!(west || take(text, '+')) || !take_digits(text, 2, hours)) return false;
-  take(text, ':');
-  if (!take_digits(text, 2, minutes) || hours > 23 || minutes > 59) return false;
-  minutes_east = (west ? -1 : 1) * (hours * 60 + minutes);
-  return true;
+// cctz alone would also accept surrounding spaces, short fields, an offset without minutes, a leap second, and anything after a NUL.
+bool has_iso_layout(std::string_view text) {
+  const auto matches = [](std::string_view part, std::string_view layout) {
+    return std::ranges::equal(part, layout, [](char c, char max) { return c == max || (c >= '0' && c < max && max <= '9'); });
+  };
+  const auto ends_like = [&](std::string_view layout) { return matches(text.substr(text.size() - layout.size()), layout); };
+  constexpr std::string_view start = "9999-19-39T29:59:59";  // each digit is the highest one allowed at its position
+  return matches(text.substr(0, start.size()), start) && text.find('\0') == std::string_view::npos &&
+         std::ranges::any_of(std::array{"Z", "+2959", "-2959", "+29:59", "-29:59"}, ends_like);
 }
 
 }  // namespace
@@ -224,15 +201,9 @@ calendar_date day_of(timestamp t) {
 }
 
 bool parse_iso_text(std::string_view text, timestamp& out) {
-  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, ms = 0, east = 0;
-  const bool read = take_digits(text, 4, year) && take(text, '-') && take_digits(text, 2, month) && take(text, '-') &&
-                    take_digits(text, 2, day) && take(text, 'T') && take_digits(text, 2, hour) && take(text, ':') &&
-                    take_digits(text, 2, minute) && take(text, ':') && take_digits(text, 2, second) && take_fraction(text, ms) &&
-                    take_zone(text, east) && text.empty();
-  if (!read || hour > 23 || minute > 59 || second > 59) return false;
-  const ch::year_month_day date{ch::year(year), ch::month(static_cast<unsigned>(month)), ch::day(static_cast<unsigned>(day))};
-  if (!date.ok()) return false;
-  const auto at = ch::sys_days(date) + ch::hours(hour) + ch::minutes(minute - east) + ch::seconds(second) + ch::milliseconds(ms);
+  static const std::string format = "%E4Y-%m-%dT%H:%M:%E*S%Ez";
+  cctz::time_point<ch::milliseconds> at;
+  if (!has_iso_layout(text) || !cctz::parse(format, std::string(text), cctz::utc_time_zone(), &at)) return false;
   const auto since_epoch = static_cast<std::int64_t>(at.time_since_epoch().count());
   if (since_epoch < first_timestamp_ms || since_epoch > last_timestamp_ms) return false;
   out.ms = since_epoch;

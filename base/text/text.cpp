@@ -1,5 +1,7 @@
 #include "base/text/text.hpp"
 
+#include <unicode/utf8.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -8,36 +10,17 @@ namespace crema {
 
 namespace {
 
-bool is_continuation(std::string_view text, std::size_t at) noexcept {
-  return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
-}
-
-// How many bytes follow this one. 4: none can begin so.
-unsigned following(unsigned char lead, unsigned char second) noexcept {
-  if (lead < 0x80) return 0;
-  if (lead >= 0xC2 && lead <= 0xDF) return 1;
-  if (lead >= 0xE0 && lead <= 0xEF && !(lead == 0xE0 && second < 0xA0) && !(lead == 0xED && second > 0x9F)) return 2;
-  if (lead >= 0xF0 && lead <= 0xF4 && !(lead == 0xF0 && second < 0x90) && !(lead == 0xF4 && second > 0x8F)) return 3;
-  return 4;
-}
-
 bool is_kept(char32_t c, std::string_view kept) noexcept { return c < 0x80 && kept.find(static_cast<char>(c)) != std::string_view::npos; }
 
 }  // namespace
 
 char32_t take_character(std::string_view text, std::size_t& at) noexcept {
-  const auto lead = static_cast<unsigned char>(text[at]);
-  const auto more = following(lead, at + 1 < text.size() ? static_cast<unsigned char>(text[at + 1]) : 0);
-  const auto begin = at++;
-  if (more == 0) return lead;
-  if (more > 3) return no_character;
-  char32_t c = lead & (0x3FU >> more);
-  for (std::size_t k = 1; k <= more; ++k) {
-    if (!is_continuation(text, begin + k)) return no_character;
-    c = c << 6U | (static_cast<unsigned char>(text[begin + k]) & 0x3FU);
-  }
-  at = begin + more + 1;
-  return c;
+  const auto begin = at;
+  auto end = begin;
+  UChar32 c = 0;
+  U8_NEXT(text.data(), end, text.size(), c);
+  at = c < 0 ? begin + 1 : end;  // ICU skips a whole invalid sequence, but callers escape each of its bytes
+  return c < 0 ? no_character : static_cast<char32_t>(c);
 }
 
 // Cc, Bidi_Control and the separators of lines and paragraphs, in the Unicode Character Database's words.
@@ -92,8 +75,7 @@ bool is_utf8(std::string_view text) noexcept {
 }
 
 std::size_t character_count(std::string_view text) noexcept {
-  return static_cast<std::size_t>(
-      std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
+  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) { return !U8_IS_TRAIL(c); }));
 }
 
 bool is_visible(std::string_view text, std::string_view kept) noexcept {

@@ -1,11 +1,11 @@
 #include "testkit/payments/fake_provider.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <set>
 #include <stdexcept>
 #include <utility>
 
+#include "core/json.hpp"
 #include "payments/checkout.hpp"
 #include "payments/reconciliation.hpp"
 #include "payments/unmatched_payment.hpp"
@@ -198,14 +198,9 @@ http_response fake_provider::json_response(unsigned status, const json& body) {
 }
 
 timestamp fake_provider::parse_time(const std::string& text) {
-  int year = 0, hour = 0, minute = 0;
-  unsigned month = 0, day = 0;
-  double second = 0;
-  if (std::sscanf(text.c_str(), "%d-%u-%uT%d:%d:%lf", &year, &month, &day, &hour, &minute, &second) != 6)  // NOLINT(cert-err34-c)
-    throw std::invalid_argument("'" + text + "' is no date and time");
-  const std::chrono::sys_days date = std::chrono::year(year) / std::chrono::month(month) / std::chrono::day(day);
-  const milliseconds whole = date.time_since_epoch() + std::chrono::hours(hour) + std::chrono::minutes(minute);
-  return {whole.count() + static_cast<std::int64_t>(second * 1000)};
+  timestamp at;
+  if (parse_iso_text(text, at) || parse_iso_text(text + "Z", at)) return at;
+  throw std::invalid_argument("'" + text + "' is not a date and time");
 }
 
 }  // namespace crema::sim

@@ -39,6 +39,10 @@ crema_import(libpq::libpq pq postgresql/libpq-fe.h)
 crema_import(systemd::systemd systemd systemd/sd-daemon.h)
 crema_import(abseil::symbolize absl_symbolize absl/debugging/symbolize.h)
 crema_import(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
+# ICU's UTF-8 decoder consists of macros, so no library is linked.
+find_path(CREMA_ICU_INCLUDE unicode/utf8.h REQUIRED)
+add_library(icu::headers INTERFACE IMPORTED)
+target_include_directories(icu::headers SYSTEM INTERFACE ${CREMA_ICU_INCLUDE})
 
 find_program(CCACHE ccache)
 if(CCACHE AND PROJECT_IS_TOP_LEVEL)
