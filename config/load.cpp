@@ -1,4 +1,4 @@
-// Where the values of settings come from: the file, the environment and flags. Its header is registry.hpp.
+// Loads settings from the file, the environment and flags. Declared in registry.hpp.
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,8 +32,8 @@ struct file_line {
   std::size_t line = 0;
 };
 
-// The parser tells no positions, so the input counts the lines while the parser takes it. When a key is reported, exactly the
-// text up to its closing quote has been taken.
+// The SAX parser reports no positions, so this iterator counts lines as they are consumed. When a key is reported, the parser has
+// consumed the input exactly up to the key's closing quote.
 struct counting_iterator {
   using iterator_category = std::input_iterator_tag;
   using value_type = char;
@@ -52,11 +52,11 @@ struct counting_iterator {
   friend bool operator==(const counting_iterator&, const counting_iterator&) = default;
 };
 
-// Reads a settings file into a flat list of names, values and the lines that they stand on. Knows nothing of what is declared.
+// Reads a settings file into a flat list of names, values and line numbers, without consulting the registry.
 // Each callback returns false, with `fault_` set, to stop the parser.
 class flattener : public nlohmann::json_sax<nlohmann::json> {
  public:
-  // Throws config_error: not there, too long, not JSON (with its line), null or an object within a list.
+  // Throws config_error if the file is unreadable, too large or invalid JSON, or contains null or a list of non-strings.
   std::vector<file_line> read(const std::filesystem::path& file) && {
     std::ifstream in(file, std::ios::binary);
     const std::string text{std::istreambuf_iterator<char>(in), {}};
@@ -67,11 +67,11 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
     throw config_error(file.string() + ":" + std::to_string(key_line_) + ": " + (name().empty() ? "" : name() + " ") + fault_);
   }
 
-  bool null() override { return stop("is null; leave it out to have the default"); }
+  bool null() override { return stop("is null; leave it out to use the default"); }
   bool boolean(bool v) override { return put(v); }
   bool number_integer(number_integer_t v) override { return put(static_cast<std::int64_t>(v)); }
   bool number_unsigned(number_unsigned_t v) override {
-    // Beyond what a setting can hold: as a decimal it fails the type check of whole numbers, with the bounds named.
+    // Too large for any setting. As a double it fails the integer check, whose message states the bounds.
     if (v > static_cast<number_unsigned_t>(std::numeric_limits<std::int64_t>::max())) return put(static_cast<double>(v));
     return put(static_cast<std::int64_t>(v));
   }
@@ -121,7 +121,7 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
     return out;
   }
   bool put(setting v) {
-    if (list_) return stop("has something else than texts in its list");
+    if (list_) return stop("must contain only strings");
     if (keys_.empty()) return stop("is not an object");
     lines_.push_back({name(), std::move(v), key_line_});
     return true;
@@ -133,7 +133,7 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
 
   std::size_t line_ = 1, key_line_ = 1;
   std::vector<std::string> keys_;
-  std::vector<std::set<std::string>> named_;  // in each open object
+  std::vector<std::set<std::string>> named_;  // the keys seen in each open object
   std::optional<std::vector<std::string>> list_;
   std::vector<file_line> lines_;
   std::string fault_;
@@ -144,7 +144,7 @@ constexpr std::string_view file_suffix = "File";
 constexpr std::size_t secret_bytes_max = 4096;
 constexpr std::size_t shown_bytes_max = 80;
 
-// What an operator typed, on one line and not longer than a line.
+// Truncates operator input and replaces control characters, for a one-line error message.
 std::string shown(std::string_view s) {
   std::string out;
   for (const char c : s.substr(0, shown_bytes_max)) out += static_cast<unsigned char>(c) < 0x20 || c == 0x7F ? '?' : c;
@@ -173,7 +173,7 @@ std::vector<std::string> split(std::string_view s) {
   return items;
 }
 
-// A value from an environment variable or a flag; nothing where it is not of the type at all.
+// Parses the value of an environment variable or flag. Returns nullopt if it has the wrong type.
 std::optional<setting> from_text(const declaration& d, std::string_view s) {
   switch (d.type) {
     case kind::boolean: return s == "true" || s == "false" ? std::optional<setting>(s == "true") : std::nullopt;
@@ -186,7 +186,7 @@ std::optional<setting> from_text(const declaration& d, std::string_view s) {
   return std::string(s);
 }
 
-// A value from the file, where it has a type already. Only a whole number may stand for a decimal one.
+// Checks the type of a value from the file. The only conversion is from integer to decimal.
 std::optional<setting> from_file(const declaration& d, const setting& v) {
   if (d.type == kind::decimal)
     if (const auto* n = std::get_if<std::int64_t>(&v)) return static_cast<double>(*n);
@@ -196,7 +196,7 @@ std::optional<setting> from_file(const declaration& d, const setting& v) {
 
 }  // namespace
 
-// Puts one source after the other over the defaults.
+// Applies each source in turn on top of the defaults.
 class loader {
  public:
   explicit loader(const registry& declared) {
@@ -204,7 +204,7 @@ class loader {
     for (const auto& d : declared.all()) result_.entries_[d.name] = {d.default_value, "default"};
   }
 
-  // What is set for every program of a kind is weaker than what is set for this one.
+  // Standard variables such as OTEL_SERVICE_NAME override only the defaults.
   void take_standard_variables(const std::vector<std::pair<std::string, std::string>>& environment) {
     for (const auto& d : result_.declared().all()) {
       for (auto variable = d.also_from.rbegin(); variable != d.also_from.rend(); ++variable) {
@@ -263,7 +263,7 @@ class loader {
   }
 
  private:
-  // The setting of that name, and whether the name is the path of its file.
+  // Returns the named setting, and whether the name is a secret's `<name>File` variant.
   std::pair<const declaration*, bool> declared(std::string_view name, const std::string& origin) const {
     const auto& all = result_.declared();
     if (const auto* d = all.find(name)) return {d, false};
@@ -287,12 +287,12 @@ class loader {
     put(d, setting(std::move(secret)), {}, origin + " → " + shown(path));
   }
 
-  // A secret that is set but holds nothing would open what it is meant to close, and one with blanks in it could never be sent.
+  // An empty secret would disable protection, and one with whitespace could not be sent in a header.
   static std::optional<std::string> fault_of_secret(const setting& value) {
     const auto* text = std::get_if<std::string>(&value);
     if (text == nullptr || text->empty()) return "is empty; give the secret, or leave the setting out";
     const auto cannot_be_sent = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7F; };
-    if (std::any_of(text->begin(), text->end(), cannot_be_sent)) return "holds a blank or a control character; use one word";
+    if (std::any_of(text->begin(), text->end(), cannot_be_sent)) return "contains whitespace or a control character; remove it";
     return std::nullopt;
   }
 
@@ -303,7 +303,7 @@ class loader {
     result_.entries_.insert_or_assign(d.name, values::entry{std::move(*value), origin});
   }
 
-  // A variable without `__` cannot be a setting (CREMA_URL); it is refused only where it looks like one written wrongly.
+  // A variable without `__`, such as CREMA_URL, cannot be a setting. It is rejected only if it looks like a misspelled one.
   void refuse_variable(const std::string& name) const {
     std::string dotted;
     for (std::string_view rest = std::string_view(name).substr(environment_prefix.size()); !rest.empty(); rest.remove_prefix(1)) {
@@ -334,7 +334,7 @@ std::vector<std::pair<std::string, std::string>> process_environment() {
     const auto equals = std::min(variable.find('='), variable.size());
     all.emplace_back(variable.substr(0, equals), variable.substr(std::min(equals + 1, variable.size())));
   }
-  std::sort(all.begin(), all.end());  // so that of two mistakes always the same one is named
+  std::sort(all.begin(), all.end());  // makes the first reported error deterministic
   return all;
 }
 

@@ -18,7 +18,7 @@ constexpr std::int64_t list_items_max = 256;
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-// Levenshtein's distance; a difference of case counts nothing, because that is the commonest slip.
+// Case-insensitive Levenshtein distance. Wrong case is the most common typo.
 std::size_t distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), std::size_t{0});
@@ -46,7 +46,9 @@ bool accepted(const declaration& d, std::string_view s) {
 
 constexpr std::string_view hidden = "********";
 
-std::string_view section_of(std::string_view name) { return name.substr(0, name.find('.')); }
+std::string_view section_of(const declaration& d) {
+  return d.essential ? "essential" : std::string_view(d.name).substr(0, d.name.find('.'));
+}
 
 std::string_view name_of(kind k) {
   constexpr std::array<std::string_view, 6> names{"boolean", "integer", "decimal", "text", "list", "choice"};
@@ -101,6 +103,16 @@ void registry::add_choice(std::string_view name, const std::string& choice) {
     if (d.name == name && std::ranges::count(d.choices, choice) == 0) d.choices.push_back(choice);
 }
 
+void registry::mark_essential(const std::vector<std::string>& names) {
+  auto next = all_.begin();
+  for (const auto& name : names) {
+    const auto found = std::ranges::find(next, all_.end(), name, &declaration::name);
+    if (found == all_.end()) throw std::logic_error("no such setting is declared: " + name);
+    found->essential = true;
+    std::rotate(next++, found, found + 1);
+  }
+}
+
 void registry::require_ordered(const std::string& lower_name, const std::string& upper_name) {
   require([lower_name, upper_name](const values& v) -> std::optional<std::string> {
     const auto low = v.get_int(lower_name);
@@ -116,7 +128,7 @@ const declaration* registry::find(std::string_view name) const noexcept {
 }
 
 std::string_view registry::nearest(std::string_view name) const {
-  for (const auto& d : all_)  // only what stands before it is missing: the system, where several share a registry
+  for (const auto& d : all_)  // only a prefix is missing, such as the system's name
     if (d.name.ends_with("." + std::string(name))) return d.name;
   std::string_view best;
   auto best_distance = std::max<std::size_t>(3, name.size() / 3) + 1;
@@ -126,7 +138,7 @@ std::string_view registry::nearest(std::string_view name) const {
       best_distance = far;
     }
   if (!best.empty()) return best;
-  // Right in the last part, wrong or missing in the section.
+  // The last component matches, but the section is wrong or missing.
   for (const auto& d : all_)
     if (distance(last_part(name), last_part(d.name)) <= 1) return d.name;
   return {};
@@ -154,9 +166,9 @@ std::string bounds_text(const declaration& d) {
     case kind::decimal: return "a number, " + range_text(d);
     case kind::text:
       if (!d.form.empty()) return d.form;
-      return d.min > 0 || d.max < text_bytes_max ? "a text of " + std::to_string(d.min) + " … " + std::to_string(d.max) + " bytes"
-                                                 : "a text";
-    case kind::list: return d.form.empty() ? "a list of texts" : "a list of " + d.form;
+      return d.min > 0 || d.max < text_bytes_max ? "a string of " + std::to_string(d.min) + " … " + std::to_string(d.max) + " bytes"
+                                                 : "a string";
+    case kind::list: return d.form.empty() ? "a list of strings" : "a list of " + d.form;
     case kind::choice: break;
   }
   std::string out = "one of ";
@@ -203,21 +215,21 @@ bool in_bounds(const declaration& d, const setting& v) {
 }
 
 std::string explain_text(const values& v) {
-  std::string out = "A change to any setting takes effect at the next start. Order: default < file < environment < flags.\n";
+  std::string out = "Changes take effect at the next start. Precedence: default < file < environment < flags.\n";
   std::string_view section;
   for (const auto& d : v.declared().all()) {
-    if (section_of(d.name) != section) {
-      section = section_of(d.name);
+    if (section_of(d) != section) {
+      section = section_of(d);
       out += "\n[" + std::string(section) + "]\n";
     }
     out += d.name + " = " + shown(d, v.get(d.name)) + "    (" + v.origin(d.name) + ")\n";
     out += "    " + d.meaning + '\n';
     out += "    " + bounds_text(d) + "; default " + shown(d, d.default_value);
-    if (d.fixed_at_creation) out += "; fixed when the data directory is made";
+    if (d.fixed_at_creation) out += "; fixed when the data directory is created";
     out += "; " + environment_name(d.name);
     for (const auto& variable : d.also_from) out += ", else " + variable.name;
     out += '\n';
-    if (d.secret) out += "    " + d.name + "File: the path of a file that holds it.\n";
+    if (d.secret) out += "    " + d.name + "File: the path of a file that contains the secret.\n";
   }
   return out;
 }

@@ -1,6 +1,6 @@
-// What the parts of a node are told: each one's own struct, filled from the settings that settings.cpp binds to the members.
+// The settings structs of all components of a node, filled through the bindings in settings.cpp.
 //
-// For app/commands/, which puts a node together; a part gets its struct and knows nothing of this.
+// Used by app/commands/, which assembles a node. Each component receives only its own struct.
 #pragma once
 
 #include <algorithm>
@@ -28,16 +28,16 @@
 
 namespace crema::config {
 
-/// Ties a setting to the member that it fills, so that each is written once: name, bounds, unit and meaning where it is bound
-/// (settings.cpp), the default as the member's initializer.
+/// Binds a setting to a struct member. The binding (settings.cpp) gives the name, bounds, unit and description, and the member's
+/// initializer gives the default.
 ///
-/// What binds the members of a struct is run in two ways: over a registry it declares the settings, over values it fills the members.
+/// A binder has two modes: constructed from a registry, it declares settings; constructed from values, it fills the members.
 class binder {
  public:
   explicit binder(registry& to_declare) : registry_(&to_declare) {}
   explicit binder(const values& to_take) : values_(&to_take) {}
 
-  /// A bool, a number, a text, a list of texts, or a duration, which the setting counts in its unit.
+  /// Binds a bool, number, string, list of strings or duration. A duration is expressed in the setting's unit.
   template <class T>
   void operator()(T& member, const std::string& name, declaration d, std::string_view meaning) const {
     d.name = name;
@@ -45,7 +45,7 @@ class binder {
     registry_->add(name, d, meaning, setting_of(member, d));
   }
 
-  /// An enumeration, or a bool that has names of its own.
+  /// Binds an enumeration, or a bool with named values.
   template <class T>
   void choice(T& member, const std::string& name, const std::vector<std::pair<std::string, T>>& choices, std::string_view meaning) const {
     if (registry_ == nullptr) {
@@ -58,7 +58,7 @@ class binder {
     registry_->add(name, std::move(d), meaning, present->first);
   }
 
-  /// A further member for a setting that is bound already. Its default must be the same: anything else is a bug (std::logic_error).
+  /// Binds another member to an existing setting. Throws std::logic_error if their defaults differ.
   template <class T>
   void also(T& member, const std::string& name) const {
     if (registry_ == nullptr) return assign(member, values_->get(name), *values_->declared().find(name));
@@ -133,17 +133,17 @@ struct node_settings {
   kafka::listener_settings kafka;
 
   bool posts_notifications() const { return notify_by == "webhook" || sends_mail(); }
-  /// Beside an external service, e-mail is for the notifications that have no `to`.
+  /// If the adapter is an external service, e-mail is used for notifications without `to`.
   bool sends_mail() const { return notify_by != "log" && notify_by != "webhook" && !smtp.url.empty(); }
 };
 
-/// What all systems of a process have in common.
+/// Returns the settings that all systems of a process share.
 node_settings settings_of(const values& v);
-/// And of one of them, whose contexts have `scope` before their names: `runtime.contexts`, `runtime.system` and `endpoints`.
-/// Throws config_error if a service that is used does not accept the settings.
+/// Also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system, given its system prefix.
+/// Throws config_error if an enabled service rejects the settings.
 node_settings settings_of(const values& v, const system_declaration& system, const std::string& scope = {});
 
-/// The list itself, which both `settings_of` and `runtime_settings` go through; and what each context and the system have of their own.
+/// The bindings of the shared settings and of one system's settings, used both to declare and to fill them.
 void bind_settings(const binder& bind, node_settings& n);
 void bind_system(const binder& bind, const system_declaration& system, const std::string& scope, node_settings& n);
 

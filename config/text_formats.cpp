@@ -31,7 +31,7 @@ constexpr std::string_view country_codes =
     "PA PE PF PG PH PK PL PM PN PR PS PT PW PY QA RE RO RS RU RW SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD "
     "TF TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW";
 
-// `table`: codes of one length, with a blank between two.
+// `table` contains codes of equal length, separated by spaces.
 bool is_among(std::string_view table, std::string_view code) {
   const auto length = table.find(' ');
   for (std::size_t at = 0; at < table.size(); at += length + 1)
@@ -44,7 +44,8 @@ rejection must(std::string rule) { return rejection::invalid({}, std::move(rule)
 class numbering_plan {
  public:
   explicit numbering_plan(std::string country) : country_(std::move(country)), code_(library_->GetCountryCodeForRegion(country_)) {
-    if (code_ == 0) throw config_error("shop.country: no phone numbers are known of '" + country_ + "'; leave it empty to take any text");
+    if (code_ == 0)
+      throw config_error("shop.country: there is no numbering plan for '" + country_ + "'; leave it empty to accept any string");
     library_->GetNddPrefixForRegion(country_, true, &trunk_prefix_);
     PhoneNumber mobile;
     if (!library_->GetExampleNumberForType(country_, PhoneNumberUtil::MOBILE, &mobile)) library_->GetExampleNumber(country_, &mobile);
@@ -53,16 +54,16 @@ class numbering_plan {
 
   result<std::string> canonical(std::string_view text) const {
     if (is_like_example(text)) return std::string(text);
-    // The library skips words before a number, and reads those in it as keys of a telephone.
+    // libphonenumber would skip leading words and convert other letters to keypad digits.
     const bool has_letters = std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
     const auto number = has_letters ? std::nullopt : parse(text);
-    // With each reading, the library takes one trunk prefix off. A number that has two would change again once it is stored.
+    // Each parse strips one trunk prefix, so a number with two would change again after it is stored.
     if (number && is_read_as(e164(*number), *number)) return spelled(*number);
     return must("be a phone number of " + country_ + " such as \"" + example_ + "\", or begin with + and its country code");
   }
 
  private:
-  // Most numbers are, and the library takes 10 µs for each.
+  // Fast path for the common case: libphonenumber takes 10 µs per number.
   bool is_like_example(std::string_view text) const {
     const auto head = trunk_prefix_.size() + 2;
     return text.size() == example_.size() && text.compare(0, head, example_, 0, head) == 0 &&
@@ -88,7 +89,7 @@ class numbering_plan {
     return read && e164(*read) == e164(number);
   }
 
-  // Not the library's national format, which changes with its version. E.164 also where the digits would be read as another number.
+  // Avoids libphonenumber's national format, which varies by version. Uses E.164 if the national digits would parse as another number.
   std::string spelled(const PhoneNumber& number) const {
     auto international = e164(number);
     if (number.country_code() != code_) return international;
@@ -105,7 +106,7 @@ class numbering_plan {
 
 bool has_phone_numbers(const record_type* type) { return has_format(*type, text_format::phone_number); }
 
-// cctz also takes the path of a file, and "localtime". Those may mean another zone on each node.
+// cctz also accepts file paths and "localtime", which could mean a different zone on each node.
 std::optional<cctz::time_zone> find_time_zone(const std::string& name) {
   if (name.empty() || name[0] < 'A' || name[0] > 'Z' || name.find_first_of(".:") != std::string::npos) return std::nullopt;
   cctz::time_zone zone;
@@ -142,10 +143,10 @@ bool is_time_zone(std::string_view name) { return find_time_zone(std::string(nam
 
 std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
   const auto zone = find_time_zone(name);
-  if (!zone) throw config_error("shop.timeZone: this machine knows no time zone '" + name + "'");
+  if (!zone) throw config_error("shop.timeZone: unknown time zone '" + name + "'");
   return [zone = *zone](timestamp t) -> timestamp {
     using namespace std::chrono;
-    // Every decision asks, and mostly what the one before has asked.
+    // Cached: every decision needs the offset, usually for the same second as the previous one.
     thread_local std::optional<std::pair<cctz::time_zone, sys_seconds>> asked;
     thread_local int offset = 0;
     if (const std::pair now(zone, floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))); now != asked) {

@@ -73,7 +73,7 @@ result<outcome> decide(const device& s, const revoke_restored_device& c, const g
 void declare(system_builder& system, const std::vector<std::string>& roles) {
   std::string listed;
   for (const auto& role : roles) listed += (listed.empty() ? "" : ", ") + role;
-  system.setting({roles_setting, listed, "The roles that a manager can give to a device, with commas between them.", 1, 1000});
+  system.setting({roles_setting, listed, "Comma-separated roles that a manager can assign to a device.", 1, 1000});
   system.setting({expiry_setting, std::int64_t{3'600'000}, "How long the one-time link of a device can be used.", 1000, 604'800'000});
 
   system.context<device>("device", "device", "devices")

@@ -23,11 +23,11 @@ bool is_in_use(const system_settings& settings) { return provider_in(settings) !
 void declare_settings(system_builder& s, std::string return_path) {
   s.setting({provider_setting,
              no_provider,
-             "Who takes payments. A checkout stays with the provider that it began with.",
+             "Payment provider for new checkouts. Existing checkouts keep their provider.",
              1,
              16,
              {no_provider, stripe_name, toss_name}});
-  s.setting({public_url_setting, "http://localhost:8080", "Where customers' browsers reach this system.", 8, 255});
+  s.setting({public_url_setting, "http://localhost:8080", "Public base URL of this system, as seen by customers.", 8, 255});
   s.setting({return_path_setting, std::move(return_path),
              "The page to which a customer returns from the provider. {number} is the checkout's number.", 1, 255});
   // Stripe's sessions live for at most 24 hours, and stripe.cpp adds a margin.

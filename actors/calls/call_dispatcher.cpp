@@ -397,7 +397,7 @@ class call_dispatcher : public base_actor {
     const auto time_left = s.notify_age_max - age_of(c);
     if (report.is == delivery_report::verdict::refused) return end(c, call_verdict::unknown(report.reason));
     if (c.what.tries < s.notify_tries_max && time_left.count() > 0) return retry(c, report.reason, report.retry_after, time_left);
-    const auto why = c.what.tries >= s.notify_tries_max ? "tried " + std::to_string(c.what.tries) + " times (notify.triesMax)"
+    const auto why = c.what.tries >= s.notify_tries_max ? "tried " + std::to_string(c.what.tries) + " times (notify.attemptsMax)"
                                                         : std::string("older than notify.ageMaxMs");
     give_up(c, why + "; at last: " + report.reason, report.retry_after);
   }

@@ -468,7 +468,7 @@ class partition_supervisor : public base_actor {
     }
     const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
     if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
-      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.awakeMax)."));
+      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.activeMax)."));
     d->to.id = id;
     d->epoch = guard_.epoch;
     // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.

@@ -220,7 +220,7 @@ void print_differences(std::ostream& out, const json& book) {
         << amount_at(d, "left") << ", " << right << ' ' << amount_at(d, "right") << '\n';
   if (const auto open = number_at(book, "open"); open > all.size()) out << "  … and " << open - all.size() << " more\n";
   if (const auto groups = number_at(book, "groups"); groups > 0)
-    out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 numbers (books.openMax)\n";
+    out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 numbers\n";
 }
 
 std::string advice_on_books(const json& books) {

@@ -14,7 +14,7 @@ namespace crema::breakfast {
 
 system_declaration breakfast() {
   system_builder s("breakfast");
-  s.setting({"autoShip", true, "Whether a delivery starts by itself."});
+  s.setting({"autoShip", true, "Whether deliveries start automatically."});
   s.every_event_says("me", true);
 
   s.context<customer>("customer", "customer", "customers")

@@ -4,7 +4,7 @@ namespace crema::breakfast {
 
 namespace {
 
-constexpr std::chrono::minutes resumed_by{10};  // no request takes longer (runtime.requestTimeLimitMs)
+constexpr std::chrono::minutes resumed_by{10};  // no request takes longer (runtime.requestTimeoutMs)
 
 rejection not_allowed(const delivery& s, const std::string& to, const std::string& fix) {
   return rejection::conflict("A delivery that is '" + std::string(literal_of(s.status)) + "' cannot become '" + to + "'. " + fix);

@@ -52,11 +52,11 @@ auto refund_is(refund_state now) {
 
 system_declaration cafeteria() {
   system_builder s("cafeteria");
-  s.setting({"menu.productsMax", std::int64_t{500}, "Products that the menu may have. All of them are kept in memory.", 1, 1000});
-  s.setting({"guests.unpaidMax", std::int64_t{200}, "Unpaid orders that all guests may have together. 0: guests cannot order.", 0,
+  s.setting({"menu.productsMax", std::int64_t{500}, "Maximum number of products on the menu. All are kept in memory.", 1, 1000});
+  s.setting({"guests.unpaidMax", std::int64_t{200}, "Maximum number of unpaid orders of all guests. 0 disables guest orders.", 0,
              quota_places_max});
   s.setting(
-      {"guests.unpaidPerAddressMax", std::int64_t{20}, "Unpaid orders that guests at one network address may have.", 1, quota_places_max});
+      {"guests.unpaidPerAddressMax", std::int64_t{20}, "Maximum number of unpaid guest orders per network address.", 1, quota_places_max});
 
   s.context<order>("order", "order", "orders")
       .handles<place_order, cancel_order, revert_cancel, show_payment_page, confirm_order, close_order, note_refund,

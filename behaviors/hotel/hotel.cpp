@@ -32,11 +32,11 @@ auto tell_host(booking_step step) { return tell("host", &host_id::host_id, step)
 system_declaration hotel() {
   system_builder s("hotel");
   s.setting({"requireRoom", false,
-             "Whether only a registered room can be booked. A removed one never can, and a guest's token needs a registered one."});
-  s.setting({"rejectOverlaps", true,
-             "Whether a stay that overlaps another one in the same room is refused, unless it is over. Stays booked while this is off are "
-             "not looked at."});
-  s.setting({"alarm.prefix", std::string("Hello"), "How each notification to guest and host begins.", 1, 100});
+             "Allows bookings only for registered rooms. This always applies to guest tokens. Removed rooms can never be booked."});
+  s.setting(
+      {"rejectOverlaps", true,
+       "Rejects a stay that overlaps another in the same room, unless it is in the past. Stays booked while this is false are ignored."});
+  s.setting({"alarm.prefix", std::string("Hello"), "Prefix of each notification to guests and hosts.", 1, 100});
 
   s.context<room>("room", "room", "rooms")
       .handles<register_room, remove_room, check_room>()

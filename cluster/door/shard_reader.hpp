@@ -48,7 +48,7 @@ class shard_reader final : public storage::store {
     std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
     std::uint64_t sort_rows_max = 0;                                         ///< as of stored_queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
-    std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeLimitMs
+    std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeoutMs
     std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_copy = {};  ///< as of logged_options
   };
 

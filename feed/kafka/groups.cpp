@@ -55,7 +55,7 @@ named_group open_group(const request& r) {
 
 void warn_of_limit(const request& r, group_error why) {
   if (why == group_error::policy_violation)
-    r.warn("It asks for more than kafka.memberBytesMax, kafka.assignorsMax or kafka.groupsBytesMax allows.");
+    r.warn("The member exceeds kafka.memberBytesMax or kafka.groupsBytesMax, or offers more than 16 assignors.");
 }
 
 feed::member_claim claim_in(const tree& body, const char* generation = "generation_id") {

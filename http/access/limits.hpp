@@ -97,7 +97,7 @@ class role_rate_limits {
 /// A hash of who it is, never 0. `token` stands in where there is no name.
 std::uint64_t client_of(const identity::person& who, std::string_view token);
 
-/// How many requests under way and event streams each client has open: http.openPerClientMax.
+/// How many requests under way and event streams each client has open: http.inFlightPerClientMax.
 class open_requests {
  public:
   /// 0: no limit.

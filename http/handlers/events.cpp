@@ -177,7 +177,7 @@ void hand_back(const site& s, const std::string& name, request r, response& batc
   acknowledgement(s, r, name, *receipt).start([](const make_response&) {});
 }
 
-// Else a reader that has left while it waited would keep a partition from the others for feed.acknowledgeMs.
+// Else a reader that has left while it waited would keep a partition from the others for feed.ackTimeoutMs.
 operation_plan unless_reader_leaves(const site& s, const std::string& name, operation_plan taking) {
   return {[&s, name, taking = std::move(taking)](const std::function<void(make_response)>& done) {
     taking.start([&s, name, done](const make_response& make) {

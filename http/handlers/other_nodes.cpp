@@ -173,9 +173,10 @@ bool is_answered_elsewhere(const front_door& door, const request& r) {
 
 response show_spans(const json& found, const request& r) {
   if (!found.empty()) return json_document(found);
-  return not_found(r,
-                   "No span of this trace was found. Each running node keeps its last trace.ringSpans spans of requests that failed, were "
-                   "slow, or were sampled (trace.samplePercent).");
+  return not_found(
+      r,
+      "No span of this trace was found. Each running node keeps its last trace.bufferSpans spans of requests that failed, were "
+      "slow, or were sampled (trace.samplePercent).");
 }
 
 operation_plan ask_leader(front_door& door, const request& r, std::string base) {

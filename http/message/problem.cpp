@@ -75,7 +75,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {too_many_requests, "too-many-requests", 429, "Too many requests",
      "More requests came than the rate limit of this address, or of this person, allows. Or as many are under way as one may have.",
      "Wait as long as Retry-After says. Operators: http.rateLimitPerSecond, security.rateLimits, http.rateLimitBurst and "
-     "http.openPerClientMax."},
+     "http.inFlightPerClientMax."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
      "Request line and headers together are larger than the limit (8 KiB by default).",
      "Send fewer or shorter headers. Operators: http.headerBytesMax."},

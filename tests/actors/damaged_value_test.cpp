@@ -176,7 +176,7 @@ TEST_CASE("damaged value: given a row that a view cannot go on from, then what c
   CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 2)->phone_number == "020");
 }
 
-TEST_CASE("cached states: as many aggregates as runtime.cachedMax says come back without a read, each as it was left") {
+TEST_CASE("cached states: as many aggregates as runtime.cachedStatesMax says come back without a read, each as it was left") {
   auto s = settings();
   s.partitions = 1;
   s.kept_awake_max = 1;

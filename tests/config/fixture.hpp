@@ -23,7 +23,11 @@ inline system_declaration sample_system() {
     context_declaration c;
     c.name = name;
     c.bulkhead = name;
-    if (c.name != "pages") c.state = &type_of<tab>();
+    if (c.name != "pages") {
+      c.state = &type_of<tab>();
+      c.commands.push_back({&type_of<tab>()});
+      c.asks.push_back({&type_of<tab>(), false});
+    }
     s.contexts.push_back(std::move(c));
   }
   s.settings = {{"autoShip", true, "Whether it ships by itself.", 0, 0},

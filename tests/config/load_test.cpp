@@ -125,7 +125,7 @@ TEST_CASE("settings: the file's types are taken as they are") {
   CHECK_THAT(file_fault(R"({"runtime": {"idleMs": 99999999999999999999}})"), Contains("must be a whole number"));
   CHECK_THAT(file_fault(R"({"log": {"access": 1}})"), Contains("must be true or false"));
   CHECK_THAT(file_fault(R"({"http": {"trustedProxies": "10.0.0.1"}})"), Contains("must be a list"));
-  CHECK_THAT(file_fault(R"({"http": {"trustedProxies": [1]}})"), Contains("has something else than texts in its list"));
+  CHECK_THAT(file_fault(R"({"http": {"trustedProxies": [1]}})"), Contains("must contain only strings"));
   CHECK_THAT(file_fault(R"({"http": {"trustedProxies": [{}]}})"), Contains("has an object in its list"));
   CHECK_THAT(file_fault(R"({"http": {"trustedProxies": [[]]}})"), Contains("has a list in its list"));
   CHECK_THAT(file_fault(R"({"http": {"listen": null}})"), Contains("http.listen is null; leave it out"));
@@ -168,7 +168,7 @@ TEST_CASE("settings: a secret may be in a file, and is never shown") {
   CHECK_THAT(fault({{}, {}, {{"http.managementToken", "", "--set"}}}), Contains("http.managementToken is set, but is empty"));
   CHECK_THAT(fault({{}, {{"CREMA_HTTP__MANAGEMENT_TOKEN", ""}}, {}}), Contains("is empty"));
   CHECK_THAT(fault({s.write("empty.json", R"({"http": {"managementToken": ""}})"), {}, {}}), Contains("is empty"));
-  CHECK_THAT(fault({{}, {}, {{"http.managementToken", "two words", "--set"}}}), Contains("holds a blank") && !Contains("two words"));
+  CHECK_THAT(fault({{}, {}, {{"http.managementToken", "two words", "--set"}}}), Contains("contains whitespace") && !Contains("two words"));
   CHECK_THAT(fault({{}, {}, {{"http.managementToken", std::string(5000, 'x'), "--set"}}}),
              !Contains("xxx") && Contains("http.managementToken is set, but"));
   CHECK_THAT(fault({{}, {}, {{"http.listenFile", path, "--set"}}}), Contains("http.listenFile is not a setting"));
@@ -180,13 +180,13 @@ TEST_CASE("settings: some must fit together") {
   CHECK(fault({{}, {{"CREMA_NOTIFY__ADAPTER", "webhook"}}, {}}) ==
         "CREMA_NOTIFY__ADAPTER: notify.adapter is webhook, but notify.webhookUrl is not set");
   const flag join{"cluster.join", "10.0.0.1:7000", "--join"};
-  CHECK(fault({{}, {}, {join}}) ==
-        "--join: cluster.join is set, but cluster.node is not: a node of a cluster needs a name, so give it one with --node");
+  CHECK(fault({{}, {}, {join}}) == "--join: cluster.join is set, but cluster.node is not: name this node with --node");
   CHECK(fault({{}, {}, {join, {"cluster.node", "n2", "--node"}}}) == "none");
   for (const std::string url : {"notify.webhookUrl", "trace.otlp.url"}) {
     const auto ca_file = url == "trace.otlp.url" ? std::string("trace.otlp.caFile") : std::string("notify.webhookCaFile");
     const flag file{ca_file, "ca.pem", "--set"};
-    const auto in_vain = "--set: " + ca_file + " is set, but " + url + " is not an https:// URL; change that, or leave the file out";
+    const auto in_vain =
+        "--set: " + ca_file + " is set, but " + url + " is not an https:// URL; use https:// or remove the CA file setting";
     CHECK(fault({{}, {}, {file}}) == in_vain);
     CHECK(fault({{}, {}, {{url, "http://receiver/", "--set"}, file}}) == in_vain);
     CHECK(fault({{}, {}, {{url, "https://receiver/", "--set"}, file}}) == "none");
@@ -196,7 +196,7 @@ TEST_CASE("settings: some must fit together") {
 
 TEST_CASE("settings: given cluster.replicas and one shard, then they are refused, and the message says what to set") {
   const flag node{"cluster.node", "n1", "--node"}, replicas{"cluster.replicas", "3", "--set"};
-  const auto names_the_fix = Contains("the data are in one shard, so further nodes would have nothing to do: set cluster.shards, too");
+  const auto names_the_fix = Contains("there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more");
   CHECK_THAT(fault({{}, {}, {node, replicas}}), names_the_fix);
   CHECK_THAT(fault({{}, {}, {node, replicas, {"cluster.shards", "1", "--set"}}}), names_the_fix);
   CHECK(fault({{}, {}, {node, replicas, {"cluster.shards", "2", "--set"}}}) == "none");

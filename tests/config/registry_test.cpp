@@ -28,12 +28,30 @@ TEST_CASE("registry: every setting says what it means in a sentence") {
   }
 }
 
-TEST_CASE("registry: each context has its bulkhead and slowness, one that only carries views no bulkhead") {
+TEST_CASE("registry: a context with only views has delay settings but no bulkhead settings") {
   const auto r = sample_settings();
   CHECK(r.find("tab.bulkhead.maxQueued") != nullptr);
   CHECK(r.find("payment.slow.maxMs") != nullptr);
   CHECK(r.find("pages.slow.maxMs") != nullptr);
   CHECK(r.find("pages.bulkhead.maxQueued") == nullptr);
+}
+
+TEST_CASE("registry: a context that receives no asks has no bulkhead settings") {
+  auto s = sample_system();
+  s.contexts[0].commands.clear();
+  auto r = runtime_settings();
+  add_system(r, s);
+  CHECK(r.find("tab.bulkhead.openMs") == nullptr);
+  CHECK(r.find("payment.bulkhead.openMs") != nullptr);
+}
+
+TEST_CASE("registry: explain lists the essential settings first, and only once") {
+  const auto listed = explain_text(load(sample_settings(), {}));
+  const auto first_section = listed.find("\n["), second_section = listed.find("\n[", first_section + 1);
+  CHECK(listed.find("\n[essential]\ndata.directory = ") == first_section);
+  CHECK(listed.rfind("\ncluster.join = ") < second_section);
+  CHECK(listed.find("\n[shop]\nshop.currency = ") == second_section);
+  CHECK_THROWS_AS(registry().mark_essential({"a.b"}), std::logic_error);
 }
 
 TEST_CASE("registry: two contexts behind one bulkhead share its settings") {

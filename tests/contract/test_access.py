@@ -405,7 +405,7 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Issuer) as issuer:
         threading.Thread(target=issuer.serve_forever, daemon=True).start()
-        node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys", "security.keysEverySeconds": 1})
+        node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys", "security.keysRefreshSeconds": 1})
         assert Caller(node, old).get("/orders").status_code == 200 and Caller(node, new).get("/orders").status_code == 401
         served["body"] = (next_ones / "tokens.json").read_bytes()
         wait_until(lambda: Caller(node, new).get("/orders").status_code == 200, what="the new keys")
@@ -437,7 +437,7 @@ def test_an_inherited_socket_that_others_reach_stops_the_start_as_well(tmp_path)
     command = [sys.executable, SOCKET_PARENT, f"0.0.0.0:{free_port()}", "--", BINARY, "serve", "--data", tmp_path / "data"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=30)
     assert done.returncode == 2
-    assert "which others reach" in done.stderr
+    assert "which is not a loopback address" in done.stderr
 
 
 

@@ -81,14 +81,14 @@ def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
 
 
 def test_a_batch_that_nobody_acknowledges_comes_again(make_node):
-    node = make_node({"feed.acknowledgeMs": 200})
+    node = make_node({"feed.ackTimeoutMs": 200})
     place(node)
     events, _ = take(node, "billing")
     assert take(node, "billing", waitMs=30000, size=1000)[0] == events != []
 
 
 def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_path, request):
-    cluster = Cluster(tmp_path, settings={"feed.acknowledgeMs": 3_600_000})
+    cluster = Cluster(tmp_path, settings={"feed.ackTimeoutMs": 3_600_000})
     request.addfinalizer(cluster.end)
     for node in cluster.start().nodes.values():
         read_to_the_end(node, "billing")

@@ -54,7 +54,7 @@ def test_a_guest_follows_the_row_of_a_view_and_her_key_is_not_logged(serve):
 
 @pytest.mark.parametrize("proxy, expected", [("127.0.0.1", [200, 200, 429, 200, 503, 200]), ("10.0.0.1", [200, 200, 429, 429, 429, 200])])
 def test_streams_count_by_address_and_leave_room_for_staff(serve, proxy, expected):
-    node = serve({"security.guestOpenMax": 2, "http.eventStreamsMax": 4, "http.trustedProxies": proxy})
+    node = serve({"security.guestInFlightMax": 2, "http.eventStreamsMax": 4, "http.trustedProxies": proxy})
     senders = [guest(), guest(), guest(), guest("192.0.2.2"), guest("192.0.2.3"), {}]
     streams = [node.get("/mypages/1/events?follow=true", headers=headers, stream=True) for headers in senders]
     assert [stream.status_code for stream in streams] == expected

@@ -164,7 +164,7 @@ def test_the_delay_of_a_stop_ends_by_itself(make_node):
 
 
 def test_a_stop_with_too_few_descriptors_ends(make_node):
-    node = make_node({"http.drainLimitMs": 2000}, started=False)
+    node = make_node({"http.drainTimeoutMs": 2000}, started=False)
     node.output.touch()
     with open(node.output, "ab") as out:
         launch(node, stdout=out, stderr=out, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64)))

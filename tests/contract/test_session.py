@@ -178,8 +178,8 @@ def test_who_tries_tokens_at_the_door_slows_himself_down(serve, token):
 
 
 def test_one_client_has_only_so_much_open(serve, token, make_node):
-    """At the edge of http.openPerClientMax, and back."""
-    asking, open_to_all = serve(**{"http.openPerClientMax": 3}), make_node({"http.openPerClientMax": 3})
+    """At the edge of http.inFlightPerClientMax, and back."""
+    asking, open_to_all = serve(**{"http.inFlightPerClientMax": 3}), make_node({"http.inFlightPerClientMax": 3})
     kim, lee = ({"Authorization": f"Bearer {token('manager', sub=name)}"} for name in ("kim", "lee"))
 
     def follow(node, headers):

@@ -140,7 +140,7 @@ def make_collector():
 
 def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_collector):
     collector = make_collector([503, 200])
-    node = make_node({"trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20, "trace.otlp.retryMinMs": 5})
+    node = make_node({"trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20})
     answer = node.post("/orders", json=order_body())
     trace_id = answer.headers["traceparent"].split("-")[1]
 
@@ -197,7 +197,7 @@ def test_what_is_left_reaches_the_collector_at_the_end(make_node, make_collector
 
 
 def test_a_collector_that_is_not_there_holds_up_no_order(make_node):
-    node = make_node({"trace.otlp.url": "http://127.0.0.1:9/v1/traces", "trace.otlp.intervalMs": 10, "trace.otlp.retryMinMs": 1})
+    node = make_node({"trace.otlp.url": "http://127.0.0.1:9/v1/traces", "trace.otlp.intervalMs": 10})
     for _ in range(50):
         place(node)
     failed = "crema_span_posts_failed_total "

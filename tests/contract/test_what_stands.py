@@ -87,8 +87,8 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
 
 def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
     """An order ends while its payment is on its way, and the payment's handler throws when it is to be taken back."""
-    node = make_node({**SETTINGS, "runtime.undoRetryMaxMs": "500", "payment.bulkhead.callTimeoutMs": "8000", "runtime.askTimeLimitMs": "8000",
-                      "runtime.requestTimeLimitMs": "9000"})
+    node = make_node({**SETTINGS, "runtime.undoRetryMaxMs": "500", "payment.bulkhead.callTimeoutMs": "8000", "runtime.askTimeoutMs": "8000",
+                      "runtime.requestTimeoutMs": "9000"})
     slow = add(node, target="payment", kind="slow", delayMinMs=2000, delayMaxMs=2000, count=1)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         order = pool.submit(requests.post, node.base + "/orders", json=order_body(), timeout=20)

@@ -183,7 +183,7 @@ def test_a_follower_does_not_start_with_another_currency(tmp_path, request):
 
 @pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
 def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
-    cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeLimitMs": 3000})
+    cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeoutMs": 3000})
     try:
         cluster.start()
         node = cluster.leader() if leads else cluster.followers()[0]

@@ -8,7 +8,7 @@ from wrk import wrk
 
 SECONDS = int(os.environ.get("CREMA_DRILL_SECONDS", "6"))
 TOKEN = {"Authorization": "Bearer drill"}
-SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.poisonAttempts": 50, "runtime.askTimeLimitMs": 500}
+SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.poisonAttempts": 50, "runtime.askTimeoutMs": 500}
 
 
 def add(node, **fields):

@@ -129,19 +129,20 @@ def test_a_fetch_waits_for_an_event_and_keeps_to_its_sizes(make_node):
 
 def test_each_limit_holds_at_its_edge(make_node):
     node = make_node({**listening(), "kafka.requestBytesMax": 1024, "kafka.requestEntriesMax": 16, "kafka.connectionsMax": 2,
-                      "kafka.offsetMetadataBytesMax": 5, "feed.groupsMax": 1, "feed.waitMsMax": 100})
+                      "feed.groupsMax": 1, "feed.waitMaxMs": 100})
     first, second = Wire(node), Wire(node)
     assert Wire(node).receive() is None
     assert first.fetch("cafeteria.order", wait_ms=60000) == (0, b"")
-    assert [first.commit("a", "cafeteria", "m" * n) for n in (5, 6)] == [0, KafkaError.OFFSET_METADATA_TOO_LARGE]
+    assert first.commit("a", "cafeteria") == 0
     assert [first.commit(name, "cafeteria") for name in ("b" * 255, "b" * 256)] == [KafkaError.POLICY_VIOLATION, KafkaError.INVALID_GROUP_ID]
     assert [first.ask(3, 1, array(text("t" * (n - Wire.HEADER_BYTES - 6)))) is None for n in (1024, 1025)] == [False, True]
     assert [second.ask(3, 1, array(*[text("t")] * n)) is None for n in (16, 17)] == [False, True]
 
 
 def test_a_group_takes_few_assignors_and_tells_each_offset_once(make_node):
-    wire = Wire(make_node({**listening(), "kafka.joinDelayMs": 0, "kafka.assignorsMax": 3}))
-    assert [wire.join(f"of {n}", "cafeteria", n) for n in (3, 4)] == [0, KafkaError.POLICY_VIOLATION]
+    wire = Wire(make_node({**listening(), "kafka.joinDelayMs": 0}))
+    assert [wire.join(f"of {n}", "cafeteria", n) for n in (16, 17)] == [0, KafkaError.POLICY_VIOLATION]
+    assert [wire.commit("billing", "cafeteria", "m" * n) for n in (4096, 4097)] == [0, KafkaError.OFFSET_METADATA_TOO_LARGE]
     assert wire.commit("billing", "cafeteria", "a note") == 0
     assert wire.ask(9, 3, text("billing") + array(text("cafeteria") + array(bytes(4), bytes(4)))).count(b"a note") == 1
 
@@ -184,7 +185,7 @@ def test_what_cannot_be_answered_ends_only_its_connection(make_node):
 
 
 @pytest.mark.parametrize("settings, said", [
-    ({"kafka.listen": "0.0.0.0:9092", "kafka.advertise": "shop.example:9092"}, "kafka.listen is 0.0.0.0:9092, which others reach"),
+    ({"kafka.listen": "0.0.0.0:9092", "kafka.advertise": "shop.example:9092"}, "kafka.listen is 0.0.0.0:9092, which is not a loopback address"),
     ({"kafka.listen": "0.0.0.0:9092", "security.insecure": "true"}, "set kafka.advertise"),
     ({"kafka.listen": "192.0.2.1:9092", "security.insecure": "true"}, "set kafka.listen to"),
     ({"kafka.aliases": "orders=order"}, "choose one of cafeteria, "),

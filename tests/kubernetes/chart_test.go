@@ -269,7 +269,7 @@ func TestMountsAndNamesExist(t *testing.T) {
 // A node is killed only after the time that it may take to end.
 func TestGraceIsLongerThanTheDrain(t *testing.T) {
 	values := valuesOf(t, "cluster")
-	values["settings"] = map[string]interface{}{"security.insecure": true, "http.drainDelayMs": 0, "http.drainLimitMs": 120000}
+	values["settings"] = map[string]interface{}{"security.insecure": true, "http.drainDelayMs": 0, "http.drainTimeoutMs": 120000}
 	texts, err := render("shop", values)
 	if err != nil {
 		t.Fatal(err)
@@ -277,7 +277,7 @@ func TestGraceIsLongerThanTheDrain(t *testing.T) {
 	o := decode(t, texts)
 	var settings struct {
 		Delay float64 `json:"http.drainDelayMs"`
-		Limit float64 `json:"http.drainLimitMs"`
+		Limit float64 `json:"http.drainTimeoutMs"`
 	}
 	if err := json.Unmarshal([]byte(o.settings["shop"].Data["settings.json"]), &settings); err != nil {
 		t.Fatal(err)

@@ -58,7 +58,7 @@ def provider(only_provider):
 
 
 def test_the_tokens_of_a_real_provider_count(provider, make_node):
-    node = make_node({"security.keysUrl": provider.issuer + "/jwks", "security.issuer": provider.issuer, "security.keysEverySeconds": 1})
+    node = make_node({"security.keysUrl": provider.issuer + "/jwks", "security.issuer": provider.issuer, "security.keysRefreshSeconds": 1})
 
     def ask(token):
         return requests.get(node.base + "/drinks", headers={"Authorization": f"Bearer {token}"}, timeout=ANSWER_DEADLINE_S)

@@ -192,7 +192,7 @@ def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility)
 
 def test_settings_are_found_by_what_they_mean(make_node, visit):
     page = visit(make_node({"http.threads": 3}), "console/settings")
-    page.get_by_role("searchbox", name="Find a setting").fill("circuit refuses payment")
+    page.get_by_role("searchbox", name="Find a setting").fill("circuit rejects payment")
     expect(page.get_by_role("row").filter(has_text="CREMA_PAYMENT__BULKHEAD__OPEN_MS")).to_contain_text("5000 ms")
     assert "find=circuit" in page.url
     page.get_by_role("searchbox", name="Find a setting").fill("")

@@ -16,12 +16,12 @@ SETTINGS = {
     "payment.slow.minMs": 400,
     "payment.slow.maxMs": 620,
     "runtime.inFlightMax": PLENTY,
-    "runtime.awakeMax": 10 * PLENTY,
-    "runtime.askTimeLimitMs": 60_000,
-    "runtime.requestTimeLimitMs": 60_000,
+    "runtime.activeMax": 10 * PLENTY,
+    "runtime.askTimeoutMs": 60_000,
+    "runtime.requestTimeoutMs": 60_000,
     "journal.queueMax": 10 * PLENTY,
     "http.connectionsMax": PLENTY,
-    **{f"{context}.bulkhead.{name}": value for context in ("order", "payment", "sale", "drink")
+    **{f"{context}.bulkhead.{name}": value for context in ("payment", "sale", "drink")
        for name, value in (("maxConcurrent", PLENTY), ("maxQueued", PLENTY), ("callTimeoutMs", 60_000))},
 }
 

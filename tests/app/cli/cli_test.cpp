@@ -524,7 +524,7 @@ TEST_CASE("cli: books stand with both sides, then what differs, and a broken one
         "Each order has its drink.\n"
         "  2021-01-19 13:01:59  broken  order/7: orders 1, drinks 0\n"
         "  … and 2 more\n"
-        "  … and more in 2 groups of 1,024 numbers (books.openMax)\n"
+        "  … and more in 2 groups of 1,024 numbers\n"
         "\n"
         "Not counted yet: 3 events\n"
         "\n"

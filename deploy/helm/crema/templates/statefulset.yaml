@@ -1,5 +1,5 @@
 {{- $s := .Values.settings }}
-{{- $drain_ms := add (index $s "http.drainDelayMs" | default 5000) (index $s "http.drainLimitMs" | default 30000) }}
+{{- $drain_ms := add (index $s "http.drainDelayMs" | default 5000) (index $s "http.drainTimeoutMs" | default 30000) }}
 {{- $probe := dict "port" "http" "scheme" (include "crema.scheme" . | upper) }}
 apiVersion: apps/v1
 kind: StatefulSet
