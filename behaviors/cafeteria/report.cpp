@@ -1,7 +1,6 @@
 #include "report.hpp"
 
 #include <crema/saturating_add.hpp>
-#include "shop.hpp"
 
 namespace crema::cafeteria {
 
@@ -22,8 +21,7 @@ void count_in_day(rows<daily_sale>& all, calendar_date day, const line& l, std::
 // `sign`: 1 for a payment, -1 for its cancel.
 void count_payment(rows<daily_sale>& all, const auto& e, std::int64_t sign) {
   if (e.has_receipt) return;
-  const auto paid = e.day_of_month != 0 ? day_of_month(e) : nearest_day(e, e.create_time);
-  count_in_day(all, {std::stoi(e.yyyymm) * 100 + paid.day_of_month},
+  count_in_day(all, {std::stoi(e.yyyymm) * 100 + e.day_of_month},
                {.product_name = e.product_name, .qty = sign * e.qty, .amt = sign * e.amt}, sign);
 }
 

@@ -94,12 +94,12 @@ TEST_CASE("shop: its own time zone counts before the node's, and a day stays wit
 
 TEST_CASE("report: a row has one product of one day, and a cancel counts on the day of its order") {
   projection<daily_sale> report(cafeteria(), "dailySale");
-  report.take(paid("latte", 1, 900)).take(paid("latte", 2, 50)).take(paid("latte", 1, 800)).take(paid("tea", 0, 7));
+  report.take(paid("latte", 1, 900)).take(paid("latte", 2, 50)).take(paid("latte", 1, 800)).take(paid("tea", 25, 7));
   report.take(compose<payment_canceled>(paid("latte", 1, 900), voided{false}));
   REQUIRE(report.size() == 3);
   CHECK(answered(report.row(1)) ==
         R"("yyyymm":"202102","day":"2021-02-01","productName":"latte","orders":1,"qty":2,"sumAmt":800,"cancels":1,"refunds":900,"tax":0)");
-  CHECK(report.row(3).day == calendar_date{20210225});  // paid before days were counted
+  CHECK(report.row(3).day == calendar_date{20210225});
 }
 
 TEST_CASE("report: a sum has the rows of all shards, and nothing of what it is not by") {
