@@ -74,10 +74,13 @@ endif()
 
 get_property(engine_archives GLOBAL PROPERTY crema_archives)  # all libraries up to here are installed
 crema_behaviors()
+crema_library(app/drill PRIVATE_LINKS app_outbound base_process)
+target_compile_options(app_drill PRIVATE -Og)  # a drill mostly waits, so compile time matters more
+include(app/drill/definitions.cmake)
 crema_library(app/new)
 include(app/new/template.cmake)
 crema_add_program(crema SOURCES app/main.cpp PAGES ${crema_shipped_pages})
-set(crema_parts crema_flags $<TARGET_NAME_IF_EXISTS:systems_unit> behaviors app_new)  # the unit by name, so that it stands early
+set(crema_parts crema_flags $<TARGET_NAME_IF_EXISTS:systems_unit> behaviors app_drill app_new)  # the unit by name, so that it stands early
 target_link_libraries(crema PRIVATE ${crema_parts})
 add_dependencies(crema pages)  # one command builds both sets of pages
 set_target_properties(crema PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

@@ -1,8 +1,11 @@
 // The program `crema`. It is built from the public interface, as any other program of Crema.
 #include <crema/serve.hpp>
+#include "app/drill/drills.hpp"
 #include "app/new/new_repository.hpp"
 #include "app/systems.hpp"
 
 int main(int argc, char** argv) {
-  return crema::serve(argc, argv, {.name = "crema", .systems = crema::shipped_systems(), .commands = {crema::new_repository_command()}});
+  return crema::serve(
+      argc, argv,
+      {.name = "crema", .systems = crema::shipped_systems(), .commands = {crema::drill_command(), crema::new_repository_command()}});
 }

@@ -138,7 +138,7 @@ if(NOT CREMA_SANITIZE)
   add_test(NAME ${one_allocator} COMMAND ${CMAKE_NM} --dynamic --undefined-only $<TARGET_FILE:crema>)
   set_tests_properties(${one_allocator} PROPERTIES FAIL_REGULAR_EXPRESSION " (mall[a-z0-9_]+|[a-z_]*alloc|[a-z_]*memalign|free)@+GLIBC_")
 endif()
-crema_tests(app/cli LINKS app_cli app_new Boost::headers)
+crema_tests(app/cli LINKS app_cli app_drill app_new Boost::headers)
 add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/mutants/mutants_test.py)
 set_tests_properties("simulation: 200 seeds over every system" "simulation: 20 seeds of clusters" "simulation: 20 seeds of payments"
   "layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)

@@ -88,6 +88,7 @@ RULES = {
                     only={"Boost": lambda path: path.startswith("cluster/links/")}, not_folders=STORES),
     "http": Rule([*CORE, "base", "devices", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"], not_folders=["feed/kafka/"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
+    "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # What app/serve runs: it puts the parts together, and asks no library for anything.

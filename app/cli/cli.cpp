@@ -199,6 +199,9 @@ class command_line {
     std::vector<std::string> names;
     for (const auto* sub : app_.get_subcommands([](const CLI::App*) { return true; })) names.push_back(sub->get_name());
     if (std::find(names.begin(), names.end(), argv[1]) != names.end()) return std::nullopt;
+    if (std::string_view(argv[1]) == "drill")
+      return "drills exist only for Crema's example systems; to inject failures into this system, " +
+             with_program_name("see crema fault --help");
     const auto near = nearest(argv[1], {names.begin(), names.end()});
     return std::string(argv[1]) + " is not a command; " +
            (near.empty() ? with_program_name("see crema --help") : with_program_name("did you mean: crema ") + std::string(near));
@@ -282,7 +285,13 @@ class command_line {
   void add_own(const program_command& own) {
     auto& values = own_values_.emplace_back(own.arguments.size());
     auto& c = add_command(app_, own.name.c_str(), own.help.c_str(), [&own, &values] { return own.run(values); });
-    for (std::size_t i = 0; i < values.size(); ++i) c.add_option(own.arguments[i].name, values[i], own.arguments[i].help)->required();
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      const auto& argument = own.arguments[i];
+      values[i] = argument.default_value.value_or("");
+      auto* const option = c.add_option(argument.name, values[i], argument.help)->required(!argument.default_value)->capture_default_str();
+      if (!argument.choices.empty()) option->check(CLI::IsMember(argument.choices));
+    }
+    c.footer(own.footer);
   }
 
   void add_serve() {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,14 +23,17 @@ using declare_system = system_declaration (*)();
 /// A command that a program has in addition to the built-in ones: `crema new DIRECTORY`.
 struct program_command {
   struct argument {
-    std::string name;  ///< "DIRECTORY"
+    std::string name;  ///< "DIRECTORY" is positional, "--seconds" is an option
     std::string help;
+    std::optional<std::string> default_value{};  ///< without one, the argument is required
+    std::vector<std::string> choices{};          ///< empty: any value
   };
-  std::string name;                 ///< differs from the built-in commands
-  std::string help;                 ///< one line
-  std::vector<argument> arguments;  ///< positional, and all required
+  std::string name;  ///< differs from the built-in commands
+  std::string help;  ///< one line
+  std::vector<argument> arguments;
   /// Gets one value for each argument, and returns the exit code. A std::exception is printed, and the exit code is 1.
   std::function<int(const std::vector<std::string>& values)> run;
+  std::string footer{};  ///< the end of its --help: details and examples
 };
 
 struct program {

@@ -11,8 +11,6 @@ import pytest
 
 from crema import all_events, all_rows, id_of, nothing_under_way, set_status, total, wait_until
 from httpie import httpie
-from restarts import InheritedNode, answers_of
-from siege import Siege
 from wrk import wrk
 
 SYSTEM = "breakfast"
@@ -217,40 +215,3 @@ def test_orders_until_the_stock_runs_out(make_node, tmp_path):
     chains_are_whole(node, 50 * orders + 49)
     assert total(node, "orders") == orders
     assert min(never_below_zero(node)) == 49
-
-
-def test_a_zombie_is_healed_by_a_restart(make_node):
-    node = opened(make_node({"faults.enabled": "true", "http.managementToken": "t"}))
-    assert node.get("/isHealthy").status_code == 200
-    before = [order(node) for _ in range(10)]
-    assert node.get("/makeZombie", headers=node.as_manager).status_code == 200
-    assert node.get("/isHealthy").status_code == 500
-    liveness = node.get("/actuator/health/liveness")
-    assert liveness.status_code == 503 and liveness.json()["status"] == "DOWN"
-    node.restart()
-    assert node.get("/isHealthy").status_code == 200
-    assert node.get("/actuator/health/liveness").status_code == 200
-    assert sorted(i for i, _ in all_rows(node, "orders")) == before
-    order(node)
-    chains_are_whole(node)
-    assert stock(node) == 89
-
-
-def test_redeploy_under_siege(tmp_path):
-    """They saw 70.82 % without a readiness probe, 100 % with one."""
-    node = InheritedNode(tmp_path, system=SYSTEM).start()
-    try:
-        opened(node)
-        order(node)
-        siege = Siege(tmp_path, node.base + "/orders", concurrent=2, seconds=max(SECONDS, 8), connection="close").start()
-        for _ in range(3):
-            wait_until(lambda: answers_of(node, "/orders") > 20 or not siege.running(), 30, "answers under load")
-            assert siege.running(), "the load was over before the restarts"
-            node.replace()
-        wait_until(lambda: answers_of(node, "/orders") > 20, 30, "answers of the last generation")
-        figures = siege.result()
-        assert figures["availability"] == 100.0 and figures["failed_transactions"] == 0
-        chains_are_whole(node)
-        node.stop()
-    finally:
-        node.kill9()

@@ -237,43 +237,6 @@ def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
         stranger.kill9()
 
 
-def test_a_rolling_restart_refuses_nobody(cluster, phone):
-    """Each node is stopped and started while others are asked."""
-    over, errors, placed = threading.Event(), [], []
-
-    def customer(number):
-        names = list(cluster.nodes)
-        session = requests.Session()
-        while not over.is_set():
-            node = cluster.nodes[names[(number + len(placed)) % 3]]
-            if node in stopping:
-                continue
-            try:
-                answer = session.post(node.base + "/orders", json=order_body(phone), timeout=ANSWER_DEADLINE_S)
-            except requests.ConnectionError:
-                if node not in stopping:
-                    errors.append("connection")
-                continue
-            if answer.status_code == 201:
-                placed.append(answer.headers["Location"])
-            else:
-                errors.append(answer.text)
-
-    stopping = []
-    people = [threading.Thread(target=customer, args=(n,)) for n in range(4)]
-    for thread in people:
-        thread.start()
-    for node in cluster.nodes.values():
-        stopping.append(node)  # as a load balancer that has seen its readiness
-        node.restart()
-        stopping.remove(node)
-    over.set()
-    for thread in people:
-        thread.join(60)
-    assert errors == []
-    assert total(cluster.leader(), "orders") == len(placed) > 0
-
-
 def test_a_node_that_is_removed_while_it_is_down_joins_again_once_it_is_started(cluster):
     leader, (gone, other) = cluster.leader(), cluster.followers()
     name = cluster.name_of(gone)

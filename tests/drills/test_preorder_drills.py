@@ -12,7 +12,6 @@ import pytest
 
 from crema import REPOSITORY, all_events, all_rows, id_of, nothing_under_way, total, wait_until
 from httpie import httpie
-from restarts import InheritedNode, restart_under
 from siege import Siege
 
 SYSTEM = "preorder"
@@ -156,20 +155,6 @@ def test_payment_slower_than_its_time(make_node):
     assert [a.status_code for a in again] == [201, 201] and again[0].headers["Location"] == again[1].headers["Location"]
     chains_are_whole(node)
     assert total(node, "preReservations") == 1
-
-
-def test_redeploy_under_siege(tmp_path):
-    node = InheritedNode(tmp_path, system=SYSTEM).start()
-    try:
-        siege = Siege(tmp_path, node.base + "/preReservations", {"userId": 1}, concurrent=255, seconds=max(SECONDS, 8), connection="close").start()
-        restart_under(node, siege.running, "preReservations", times=2)
-        figures = siege.result()
-        assert figures["availability"] == 100.0 and figures["failed_transactions"] == 0
-        assert total(node, "preReservations") >= figures["successful_transactions"]
-        chains_are_whole(node)
-        node.stop()
-    finally:
-        node.kill9()
 
 
 def test_siege_of_the_view(make_node, tmp_path):

@@ -1,6 +1,5 @@
 """A node behind a socket that outlives it, restarts under load, and the liveness probe of an orchestrator."""
 
-import re
 import signal
 import sys
 import threading
@@ -35,12 +34,6 @@ def restart_under(node, still_running, collection="orders", times=3, further=100
         wait_until(lambda: total(node, collection) > before + further or not still_running(), 30, f"{collection} under load")
         assert still_running(), "the load was over before the restarts"
         node.replace()
-
-
-def answers_of(node, route):
-    """How many requests of a route this generation of the node has answered."""
-    found = re.search(r'crema_http_request_seconds_count\{route="%s"\} (\d+)' % re.escape(route), node.get("/actuator/prometheus").text)
-    return int(found[1]) if found else 0
 
 
 class LivenessProbe(threading.Thread):

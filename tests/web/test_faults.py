@@ -111,6 +111,7 @@ def test_a_restart_under_load(make_node, visit):
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults")
     card = drill(page, "Restart under load")
+    expect(card.get_by_text("crema drill rolling cafeteria")).to_be_visible()
     card.get_by_role("button", name="Start").click()
     expect(card.get_by_text("accepted, 0 sent again")).to_be_visible()
     node.kill9()

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "app/commands/system_catalog.hpp"
+#include "app/drill/drills.hpp"
 #include "app/new/new_repository.hpp"
 #include "base/text/program_name.hpp"
 #include "tests/app/cli/canned_node.hpp"
@@ -37,8 +38,8 @@ outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
   actions does;
   does.systems = {"cafeteria", "hotel"};
   does.version = "crema " CREMA_VERSION;
-  does.own_commands = {new_repository_command()};
-  does.own_commands.front().run = nullptr;  // no test writes a repository
+  if (program_name() == "crema") does.own_commands = {drill_command(), new_repository_command()};
+  for (auto& own : does.own_commands) own.run = nullptr;  // no test starts nodes or writes a repository
   does.settings = [](const std::string&) { return config::runtime_settings(); };
   does.serve = [&](const serve_options& o) {
     if (what != nullptr) what->serve = o;
@@ -134,6 +135,14 @@ TEST_CASE("cli: given another program, then its help and errors have its name, a
   set_program_name("crema");
   CHECK_THAT(help.out, Contains("\n  tickets restore /var/backups/crema-1 ") && !Contains("crema restore"));
   CHECK(wrong.err == "tickets: srve is not a command; did you mean: tickets serve\n");
+}
+
+TEST_CASE("cli: given a program without drills, then drill points to fault injection") {
+  set_program_name("tickets");
+  const auto r = crema({"drill", "breaker"});
+  set_program_name("crema");
+  CHECK(r.code == 2);
+  CHECK_THAT(r.err, Contains("only for Crema's example systems") && Contains("tickets fault --help"));
 }
 
 TEST_CASE("cli: a program has at least one system, and no two of the same name") {

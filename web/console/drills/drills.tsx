@@ -1,4 +1,4 @@
-// The original experiments (docs/faults.md, tests/drills), each a button: what is done, and what is expected beside what is seen.
+// The original experiments (docs/drills.md), each a button: what is done, and what is expected beside what is seen.
 
 import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -24,6 +24,8 @@ interface Expectation {
 
 interface Drill {
   readonly name: "slow" | "partner" | "later" | "zombie" | "crash" | "restart";
+  /** The corresponding experiment of `crema drill`. */
+  readonly command?: "breaker" | "down" | "zombie" | "rolling";
   /** Only for systems in which a partner is asked before the answer. */
   readonly needsPartner?: true;
   readonly expects: readonly Expectation[];
@@ -107,6 +109,7 @@ async function restart(lab: Lab): Promise<void> {
 export const drills: readonly Drill[] = [
   {
     name: "slow",
+    command: "breaker",
     needsPartner: true,
     run: slow,
     expects: [
@@ -126,6 +129,7 @@ export const drills: readonly Drill[] = [
   },
   {
     name: "partner",
+    command: "down",
     needsPartner: true,
     run: partnerDown,
     expects: [
@@ -136,6 +140,7 @@ export const drills: readonly Drill[] = [
   },
   {
     name: "later",
+    command: "down",
     run: laterDown,
     expects: [
       allAccepted,
@@ -154,6 +159,7 @@ export const drills: readonly Drill[] = [
   },
   {
     name: "zombie",
+    command: "zombie",
     run: zombie,
     expects: [
       {
@@ -185,6 +191,7 @@ export const drills: readonly Drill[] = [
   },
   {
     name: "restart",
+    command: "rolling",
     run: restart,
     expects: [
       {
@@ -304,6 +311,11 @@ function DrillCard({ drill, subject, declaration }: { drill: Drill; subject: Sub
     <li class="card drill">
       <h3>{say(`${drill.name}Title`, names)}</h3>
       <p>{say(`${drill.name}About`, names)}</p>
+      {drill.command && (
+        <p>
+          {say("command")} <code>{`crema drill ${drill.command} ${systemName}`}</code>
+        </p>
+      )}
       <Table rows={drill.expects} keyOf={({ text }) => text} columns={columns} />
       <p class="row">
         {isRunning ? (

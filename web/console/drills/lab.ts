@@ -6,6 +6,7 @@ import { ask, asProblem, changeHeaders, Problem, read, request, sleep } from "..
 import { create, type Numbered, numbered, rowsOf } from "../../core/rows";
 import { prefix } from "../../core/site";
 import type { Bulkheads, Circuit, ContextState, CountedBooks, Fault, Spans } from "../answers";
+import definitions from "./definitions.json";
 
 interface Undo {
   readonly method: "POST" | "PATCH" | "DELETE";
@@ -93,37 +94,22 @@ export interface Subject {
   readonly partner?: string;
   /** The context that is told afterwards. */
   readonly later: string;
-  /** Fields of an order that depend on what the system sells now. */
-  readonly offered?: () => Promise<object>;
+  /** The collection of the products that can be ordered. */
+  readonly menu?: string;
   /** What has to be there first, and the field that names it. */
   readonly needs?: readonly { collection: string; as: string; body?: Readonly<Record<string, unknown>> }[];
 }
 
-const ENOUGH = 100_000;
-
 /** Where a cafeteria has a menu, it takes no other order than of that. */
-async function fromMenu(): Promise<object> {
+async function fromMenu(collection: string): Promise<object> {
   type Product = Numbered & { productName: string; price: number; soldOut: boolean };
-  const menu = rowsOf<Product>(await read("/products?size=1000"));
+  const menu = rowsOf<Product>(await read(`/${collection}?size=1000`));
   const product = menu.find(({ soldOut }) => !soldOut);
   return product ? { productName: product.productName, qty: 2, amt: 2 * product.price } : {};
 }
 
-export const subjects: Readonly<Record<string, Subject>> = {
-  cafeteria: { orders: "orders", partner: "payment", later: "drink", offered: fromMenu },
-  hotel: { orders: "books", partner: "pay", later: "alarm" },
-  preorder: { orders: "preReservations", partner: "payment", later: "receipt" },
-  rewards: { orders: "missions", later: "reward" },
-  breakfast: {
-    orders: "orders",
-    partner: "pay",
-    later: "delivery",
-    needs: [
-      { collection: "customers", as: "customerid" },
-      { collection: "foodCatalogs", as: "foodcaltalogid", body: { stock: ENOUGH } },
-    ],
-  },
-};
+/** Shared with `crema drill`. app/drill/definition.hpp describes the fields that only the command uses. */
+export const subjects: Readonly<Record<string, Subject>> = definitions;
 
 /** How a row is taken back: it is removed, or canceled. */
 function cancelOf({ canRemove, commands }: Collection) {
@@ -326,10 +312,10 @@ export class Lab {
   }
 
   private async prepare(): Promise<void> {
-    const { orders, offered, needs = [] } = this.subject;
+    const { orders, menu, needs = [] } = this.subject;
     const named: Record<string, number> = {};
     for (const { collection, as, body = {} } of needs) named[as] = await this.make(collection, body);
-    this.body = { ...this.exampleOf(orders), ...named, ...(await offered?.()) };
+    this.body = { ...this.exampleOf(orders), ...named, ...(menu ? await fromMenu(menu) : {}) };
   }
 
   /** Customers who order one after the other. */

@@ -11,6 +11,7 @@ export const say = texts({
     "이 시스템을 위한 훈련은 아직 없습니다. 아래에서 직접 고장을 내 보세요.",
   ],
   start: ["Start", "시작"],
+  command: ["On temporary nodes:", "임시 노드에서 실행:"],
   stop: ["Stop", "중지"],
   busy: ["A drill runs in another tab.", "다른 탭에서 훈련이 진행 중입니다."],
   running: ["It runs.", "진행 중입니다."],

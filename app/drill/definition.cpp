@@ -1,0 +1,49 @@
+#include "app/drill/definition.hpp"
+
+#include <stdexcept>
+#include <string_view>
+#include <utility>
+
+namespace crema::drill {
+
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> drill_files[] = {
+#include "drill_files.inc"
+};
+
+json embedded_json(const std::string& name) {
+  for (const auto& [file, text] : drill_files)
+    if (file == name) return json::parse(std::string(text), nullptr, true, /*ignore_comments=*/true);
+  throw std::logic_error(name + " is not embedded; see app/drill/definitions.cmake");
+}
+
+}  // namespace
+
+definition::definition(const std::string& name) : system(name) {
+  const json j = embedded_json("definitions.json").at(name), next = j.value("followUp", json::object());
+  orders = j.at("orders");
+  shard_key = j.value("shardKey", "");
+  needs = j.value("needs", json::array());
+  follow_up = next.value("collection", "");
+  follow_up_status = next.value("status", "");
+  partner = (next.empty() ? j : next).at("partner");
+  stopped_partner = j.value("down", json::object()).value("partner", partner);
+  later = j.at("later");
+  const auto& b = j.at("breaker");
+  breaker.config = b.at("config");
+  breaker.settings = embedded_json(breaker.config).front();
+  b.at("customers").get_to(breaker.customers);
+  breaker.pause_max = std::chrono::milliseconds(b.at("pauseMsMax").get<int>());
+  breaker.opens_circuit = b.at("opensCircuit");
+  original = j.at("original");
+}
+
+std::vector<std::string> defined_systems() {
+  const auto all = embedded_json("definitions.json");
+  std::vector<std::string> names;
+  for (auto at = all.begin(); at != all.end(); ++at) names.push_back(at.key());
+  return names;
+}
+
+}  // namespace crema::drill

@@ -1,0 +1,67 @@
+// The nodes of a drill: one standalone node, or a cluster with one shard per node. It also acts as their load balancer.
+//
+// Any thread may call send() and request(); the rest belongs to the main thread. Errors are std::runtime_error.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "app/drill/definition.hpp"
+#include "app/drill/workspace.hpp"
+
+namespace crema::drill {
+
+using std::chrono::steady_clock;
+using elapsed = std::chrono::duration<double>;
+
+class deployment {
+ public:
+  struct response {
+    unsigned status = 0;  ///< 0: no response
+    bool sent = false;    ///< a node may have received the request
+    json body;            ///< an empty object if it is not JSON
+  };
+
+  /// Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
+  deployment(const std::string& system, std::size_t count, const json& settings = json::object());
+
+  /// Sends a request to the next ready node, on a new connection, without retries.
+  response send(const std::string& method, const std::string& path, const json& body = nullptr) const;
+  /// For preparation and inspection: retries after 503, and throws unless the request succeeds.
+  json request(const std::string& method, const std::string& path, const json& body = nullptr) const;
+
+  /// Probes readiness while it waits. False if the condition is not met within a minute. Throws if a node exits unexpectedly.
+  bool eventually(const std::function<bool()>& condition);
+  void wait_until(steady_clock::time_point end);
+  /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
+  void restart(std::size_t index, int signal);
+  /// Of all running nodes together, since they started.
+  elapsed cpu_time() const;
+
+ private:
+  struct node {
+    std::string name, address;
+    std::vector<std::string> arguments;
+    pid_t pid = 0;  ///< 0: not expected to run
+    std::atomic<bool> is_ready = false;
+  };
+
+  void configure_cluster();
+  bool has_balanced_leaders() const;
+  void probe();
+  void await_ready(const node& n);
+  int await_exit(pid_t child, const std::string& name);
+  response send_to(const node& n, const std::string& method, const std::string& path, const json& body) const;
+  [[noreturn]] void fail(const std::string& name, const std::string& problem) const;
+
+  workspace workspace_;
+  const std::string token_;
+  std::vector<node> nodes_;
+  mutable std::atomic<std::size_t> turn_ = 0;
+};
+
+}  // namespace crema::drill

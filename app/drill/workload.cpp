@@ -1,0 +1,165 @@
+#include "app/drill/workload.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <iterator>
+#include <random>
+#include <set>
+#include <thread>
+
+#include "base/process/process.hpp"
+
+namespace crema::drill {
+
+namespace {
+
+constexpr std::size_t order_templates = 30;  // enough for their rows to reach all shards
+constexpr std::size_t page_size = 1000;
+constexpr std::chrono::milliseconds progress_period{2000}, row_poll_period{10};
+
+json example_of(const json& openapi, const std::string& collection) {
+  return openapi.at("paths").at("/" + collection).at("post").at("requestBody").at("content").front().at("examples").front().at("value");
+}
+
+std::uint64_t id_of(const json& row) {
+  const std::string url = row.at("_links").at("self").at("href");
+  return std::stoull(url.substr(url.rfind('/') + 1));
+}
+
+}  // namespace
+
+workload::workload(deployment& nodes, const definition& system, kind requests)
+    : nodes_(nodes),
+      system_(system),
+      follows_up_(requests == kind::partner_calls && !system.follow_up.empty()),
+      collection_(follows_up_ ? system.follow_up : system.orders) {
+  const auto openapi = nodes.request("GET", "/openapi.json");
+  orders_.assign(order_templates, example_of(openapi, system.orders));
+  for (const auto& need : system.needs) {
+    const std::string collection = need.at("collection"), field = need.at("as");
+    auto row = example_of(openapi, collection);
+    row.update(need.value("body", json::object()));
+    for (auto& order : orders_) order[field] = id_of(nodes.request("POST", "/" + collection, row));
+  }
+}
+
+tally workload::run(int customers, std::chrono::milliseconds pause_max, const std::function<void()>& meanwhile) {
+  std::cout << "Load: " << (follows_up_ ? "PATCH /" + collection_ + "/ID" : "POST /" + collection_) << " from " << customers
+            << (customers == 1 ? " customer" : " customers") << ", with pauses of up to " << pause_max.count() << " ms and no retries"
+            << std::endl;
+  tally_ = {};
+  const auto start = steady_clock::now();
+  std::vector<std::jthread> threads;
+  for (int i = 0; i < customers; ++i)
+    threads.emplace_back([this, pause_max](const std::stop_token& stop) { run_customer(stop, pause_max); });
+  threads.emplace_back([this, start](const std::stop_token& stop) {
+    while (pause(stop, progress_period)) print_progress(steady_clock::now() - start, so_far());
+  });
+  meanwhile();
+  for (auto& thread : threads) thread.request_stop();
+  threads.clear();
+  if (error_) std::rethrow_exception(error_);
+  tally_.duration = steady_clock::now() - start;
+  return tally_;
+}
+
+tally workload::so_far() const {
+  const std::lock_guard lock(mutex_);
+  return tally_;
+}
+
+// False: the run is over.
+bool workload::pause(const std::stop_token& stop, elapsed time) {
+  std::unique_lock lock(mutex_);
+  stopped_.wait_for(lock, stop, time, [] { return false; });
+  return !stop.stop_requested();
+}
+
+void workload::run_customer(const std::stop_token& stop, std::chrono::milliseconds pause_max) try {
+  std::mt19937_64 random(process::random_number());
+  std::uniform_real_distribution<double> share;
+  // The smaller of two draws is distributed like the rest of a pause in progress, so the request rate is steady from the start.
+  for (auto next = std::min(share(random), share(random)); pause(stop, next * pause_max); next = share(random)) {
+    if (follows_up_)
+      send_follow_up(stop);
+    else
+      measure("POST", "/" + collection_, next_order());
+  }
+} catch (const std::exception&) {
+  const std::lock_guard lock(mutex_);
+  error_ = std::current_exception();
+}
+
+// Each order has its own shard key. With the example's key, one shard would execute all orders.
+json workload::next_order() {
+  const auto number = ++sequence_;
+  auto order = orders_[number % orders_.size()];
+  if (system_.shard_key.empty()) return order;
+  auto& key = order.at(system_.shard_key);
+  key = key.is_string() ? json("010" + std::to_string(20'000'000 + number)) : json(number);
+  return order;
+}
+
+// The row is created asynchronously, with the id of its order.
+void workload::send_follow_up(const std::stop_token& stop) {
+  const auto path = "/" + collection_ + "/" + std::to_string(id_of(nodes_.request("POST", "/" + system_.orders, next_order())));
+  while (nodes_.send("GET", path).status != 200)
+    if (!pause(stop, row_poll_period)) return;
+  measure("PATCH", path, {{"status", system_.follow_up_status}});
+}
+
+void workload::measure(const std::string& method, const std::string& path, const json& body) {
+  const auto start = steady_clock::now();
+  const auto response = nodes_.send(method, path, body);
+  const auto latency = steady_clock::now() - start;
+  const std::lock_guard lock(mutex_);
+  if (response.status / 100 == 2) {
+    ++tally_.accepted;
+    tally_.accepted_latency += latency;
+    accepted_ids_.push_back(id_of(response.body));
+    return;
+  }
+  ++(response.status == 503 ? tally_.rejected : tally_.failed);
+  if (response.status == 0 ? response.sent : response.body.value("outcome", "") == "unknown") ++unknown_outcomes_;
+}
+
+std::size_t workload::shards_used(std::size_t shards) const {
+  const std::lock_guard lock(mutex_);
+  std::set<std::uint64_t> used;
+  for (const auto id : accepted_ids_) used.insert(id % shards);
+  return used.size();
+}
+
+std::vector<std::uint64_t> workload::stored_ids() const {
+  std::vector<std::uint64_t> ids;
+  for (auto path = "/" + collection_ + "?size=" + std::to_string(page_size);;) {
+    auto page = nodes_.request("GET", path);
+    for (const auto& row : page.at("_embedded").at(collection_))
+      if (!follows_up_ || row.value("status", "") == system_.follow_up_status) ids.push_back(id_of(row));
+    if (!page["_links"].contains("next")) return ids;
+    const std::string next = page["_links"]["next"].at("href");
+    path = next.substr(next.find("/" + collection_));
+  }
+}
+
+void workload::verify(report& to) {
+  const bool balanced = nodes_.eventually([this] {
+    const auto books = nodes_.request("GET", "/actuator/books");
+    return books.at("status") == "balanced" && books.at("behind") == 0;
+  });
+  auto stored = stored_ids();
+  std::ranges::sort(stored);
+  std::ranges::sort(accepted_ids_);
+  std::vector<std::uint64_t> found;  // an id that was returned twice is found once
+  std::ranges::set_intersection(accepted_ids_, stored, std::back_inserter(found));
+  const auto others = stored.size() - found.size();
+  to.check(found.size() == accepted_ids_.size(),
+           "Every accepted request is stored (" + std::to_string(found.size()) + " of " + std::to_string(accepted_ids_.size()) + ")");
+  to.check(others <= unknown_outcomes_, unknown_outcomes_ == 0
+                                            ? "No other request is stored"
+                                            : "Other requests are stored only if their outcome was unknown (" + std::to_string(others) +
+                                                  " of " + std::to_string(unknown_outcomes_) + ")");
+  to.check(balanced, "The contexts agree with each other (the books balance)");
+}
+
+}  // namespace crema::drill

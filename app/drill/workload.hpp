@@ -1,0 +1,64 @@
+// The customers of a drill. Each is a thread that pauses for a random time, sends a request and waits for the response, as siege does.
+//
+// The workload remembers every accepted request, to compare it with the stored rows afterwards. Call it from the main thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <exception>
+#include <functional>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "app/drill/definition.hpp"
+#include "app/drill/deployment.hpp"
+#include "app/drill/report.hpp"
+#include "app/drill/tally.hpp"
+
+namespace crema::drill {
+
+class workload {
+ public:
+  /// `partner_calls` are orders, too, unless the system has a definition::follow_up.
+  enum class kind { orders, partner_calls };
+
+  /// Creates the rows that orders refer to.
+  workload(deployment& nodes, const definition& system, kind requests);
+
+  /// Runs customers until `meanwhile` returns and their last requests are answered. Prints progress.
+  tally run(int customers, std::chrono::milliseconds pause_max, const std::function<void()>& meanwhile);
+  /// Of the current run.
+  tally so_far() const;
+  /// The number of shards that have accepted a request.
+  std::size_t shards_used(std::size_t shards) const;
+  /// Checks that the stored rows match the responses of all runs, and that the books balance.
+  void verify(report& to);
+
+ private:
+  void run_customer(const std::stop_token& stop, std::chrono::milliseconds pause_max);
+  bool pause(const std::stop_token& stop, elapsed time);
+  json next_order();
+  void send_follow_up(const std::stop_token& stop);
+  void measure(const std::string& method, const std::string& path, const json& body);
+  std::vector<std::uint64_t> stored_ids() const;
+
+  deployment& nodes_;
+  const definition& system_;
+  const bool follows_up_;
+  const std::string collection_;  ///< that the measured requests change
+  std::vector<json> orders_;      ///< templates, used in turn
+  std::atomic<std::size_t> sequence_ = 0;
+
+  mutable std::mutex mutex_;  // guards the members below
+  std::condition_variable_any stopped_;
+  tally tally_;
+  std::vector<std::uint64_t> accepted_ids_;
+  std::size_t unknown_outcomes_ = 0;
+  std::exception_ptr error_;  ///< of a customer; run() throws it
+};
+
+}  // namespace crema::drill

@@ -1,0 +1,104 @@
+"""`crema drill`: each experiment passes for each system, a broken node fails it, and nothing is left behind."""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+
+import pytest
+
+from crema import BINARY, REPOSITORY, run, wait_until
+
+SYSTEMS = sorted(path.parent.name for path in REPOSITORY.glob("behaviors/*/pages"))
+DEFINITIONS = json.loads((REPOSITORY / "web/console/drills/definitions.json").read_text())
+SECONDS = os.environ.get("CREMA_DRILL_SECONDS", "2")
+ROW = re.compile(r"^Crema: .*? +(\d+) +(\d+) +(\d+) +([\d.]+) %", re.MULTILINE)
+
+
+def processes_of(directory):
+    """The drill, its cleanup process and its nodes."""
+    found = []
+    for environment in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if f"TMPDIR={directory}\0".encode() in (environment / "environ").read_bytes():
+                found.append(int(environment.name))
+    return found
+
+
+def leftovers(directory):
+    return [*directory.iterdir(), *processes_of(directory)]
+
+
+@contextlib.contextmanager
+def under_load(directory, *arguments):
+    """Yields the drill's process once it has reported an accepted request."""
+    with subprocess.Popen(["env", "--default-signal", f"TMPDIR={directory}", BINARY, "drill", *arguments], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True) as drill:
+        try:
+            assert any(re.search(r" [1-9]\d* accepted,", line) for line in drill.stdout)
+            yield drill
+        finally:
+            drill.kill()
+            for pid in processes_of(directory):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGTERM)
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
+                                                {"breaker": None, "scale": 2, "rolling": 1, "down": 3, "zombie": 1}.items()])
+def test_passes(tmp_path, name, measurements, system):
+    ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
+    done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert leftovers(tmp_path) == []
+    rows = [tuple(map(float, row)) for row in ROW.findall(done.stdout)]
+    assert len(rows) == (measurements or len(DEFINITIONS[system]["breaker"]["customers"]))
+    for accepted, rejected, failed, percent in rows:
+        assert percent == pytest.approx(100 * accepted / (accepted + rejected + failed), abs=0.01)
+    assert sum(row[0] for row in rows) == sum(map(int, re.findall(r"is stored \((\d+) of", done.stdout)))
+    for result in DEFINITIONS[system]["original"].get(name, [{"label": "no result is known"}]):
+        figure = f".* {result['percent']:.2f} %" if "percent" in result else ""
+        assert re.search("original: " + re.escape(result["label"]) + figure, done.stdout)
+
+
+@pytest.mark.parametrize("send, number", [(os.killpg, signal.SIGINT), (os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL)],
+                         ids=["Ctrl-C", "SIGKILL", "SIGKILL of the group"])
+def test_a_signal_leaves_nothing(tmp_path, send, number):
+    with under_load(tmp_path, "zombie", "--seconds", "600") as drill:
+        assert len(processes_of(tmp_path)) == 3 and any(tmp_path.iterdir())
+        send(drill.pid, number)
+        assert drill.wait(30) == -number
+        wait_until(lambda: not leftovers(tmp_path), 30, "the cleanup")
+
+
+def test_a_node_that_dies_fails_the_drill(tmp_path):
+    with under_load(tmp_path, "zombie", "--seconds", "600") as drill:
+        os.kill(int(next(tmp_path.glob("*/n1/lock")).read_text()), signal.SIGKILL)
+        assert drill.wait(60) == 1
+        assert "n1 exited unexpectedly. The end of its log:\n{" in drill.stdout.read()
+        assert leftovers(tmp_path) == []
+
+
+def test_lost_orders_fail_the_drill(tmp_path):
+    """The node restarts on an empty directory, and allocates the same ids again."""
+    with under_load(tmp_path, "zombie", "--seconds", "10") as drill:
+        data = next(tmp_path.glob("*/n1"))
+        data.rename(data.with_name("lost"))
+        assert "FAILED  Every accepted request is stored" in drill.stdout.read()
+        assert drill.wait(60) == 1
+
+
+@pytest.mark.parametrize("arguments, hint", [([], "DRILL is required"), (["braker"], "breaker"), (["down", "motel"], "hotel"),
+                                             *((["down", "--seconds", text], "from 1 to 600") for text in ("0", "601", "5s", "9" * 20))])
+def test_usage_errors(arguments, hint):
+    done = run("drill", *arguments)
+    assert done.returncode == 2 and hint in done.stderr and done.stdout == ""
+
+
+def test_an_unusable_temporary_directory_is_explained(tmp_path):
+    done = run("drill", "down", env={**os.environ, "TMPDIR": str(tmp_path / "missing")})
+    assert done.returncode == 1 and "set TMPDIR" in done.stderr
