@@ -348,20 +348,21 @@ std::optional<command_answer> node::answered_before(const idempotency_key& key) 
   if (entry.fingerprint != key.fingerprint || state == nullptr) return command_answer{key_used_otherwise(), {}, false};
   return command_answer{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
 } catch (const std::exception& e) {
-  telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
+  telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
   return command_answer{
-      rejection::internal("The earlier answer under this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
+      rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
 }
 
 std::optional<rejection> node::overload() const {
   if (!runs()) return rejection::stopped("The node is stopping.");
   if (shared_->in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
     return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
-  if (journal_->depth() >= settings_.journal_queue_max) return rejection::overloaded("The disk is behind (journal.queueMax).");
+  if (journal_->depth() >= settings_.journal_queue_max)
+    return rejection::overloaded("The disk cannot keep up with writes (journal.queueMax).");
   switch (given_.store->short_of()) {
     case storage::shortage::none: break;
-    case storage::shortage::disk: return rejection::overloaded("The disk has no room for more (data.reserveBytes).");
-    case storage::shortage::limit: return rejection::overloaded("The data file may hardly grow any more (data.mapBytesMax).");
+    case storage::shortage::disk: return rejection::overloaded("The disk is full (data.reserveBytes).");
+    case storage::shortage::limit: return rejection::overloaded("The data file is near its size limit (data.mapBytesMax).");
   }
   return std::nullopt;
 }
@@ -512,7 +513,7 @@ void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done)
   {
     const std::lock_guard lock(letters_mutex_);
     if (!letters_resolved_.insert(id).second)
-      return done(rejection::not_found("Dead letter " + std::to_string(id) + " is being resolved already."));
+      return done(rejection::not_found("Dead letter " + std::to_string(id) + " is already being resolved."));
   }
   auto resolved = [this, id, tell = std::move(done)](std::optional<rejection> why) {
     if (why) {
@@ -583,12 +584,12 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
 void node::prepare_faults() {
   std::array<telemetry::counter, fault_kind_count> counters;
   for (std::size_t k = 0; k < fault_kind_count; ++k)
-    counters[k] = given_.metrics->make_counter("crema_faults_fired_total", "Injected faults that struck",
+    counters[k] = given_.metrics->make_counter("crema_faults_fired_total", "Times that injected faults fired",
                                                {{"kind", std::string(name_of(static_cast<fault_kind>(k)))}});
   faults_.on_strike([this, counters](const fault& f, bool worth_a_line) {
     counters[static_cast<std::size_t>(f.asked.kind)].add();
     if (worth_a_line)
-      telemetry::log(telemetry::level::warn, "an injected fault struck",
+      telemetry::log(telemetry::level::warn, "an injected fault fired",
                      {{"fault", std::to_string(f.id)},
                       {"kind", std::string(name_of(f.asked.kind))},
                       {"target", f.asked.target},
@@ -611,7 +612,7 @@ result<json> node::add_fault(const json& fields) {
   auto f = fault_from_json(fields, *given_.system, settings_.partitions, shared_->random.next());
   if (!f) return f.why();
   if (f->target.is == fault_target::scope::journal && !given_.advise_store)
-    return rejection::invalid("target", "Field 'target' names the journal, but this node's store cannot be made to fail.");
+    return rejection::invalid("target", "Field 'target' names the journal, but this node's store does not support fault injection.");
   f->id = faults_.add(*f, given_.time->steady_ms());
   send_to(root_, faults_changed{});
   return to_json(*f);

@@ -42,7 +42,7 @@ view_copier::view_copier(const system_declaration& system, const storage::store&
       to_(to),
       records_(all_views(system)),
       metrics_(metrics),
-      failures_(metrics.make_counter("crema_view_copy_failures_total", "Times that the database of the copied views failed")) {
+      failures_(metrics.make_counter("crema_view_copy_failures_total", "Failures of the database that holds the copied views")) {
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
     if (!lag) lag = metrics_.make_scoped_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet");
@@ -80,13 +80,12 @@ void view_copier::run(const std::stop_token& stop) {
       follow(stop);
     } catch (const view_failed& e) {
       left_out_.insert(e.sequence);
-      telemetry::log(telemetry::level::error, "an event is left out of the copied views, as a view cannot take it in",
+      telemetry::log(telemetry::level::error, "the copied views skip an event that a view cannot apply",
                      {{"offset", std::to_string(e.sequence)}, {"error", e.what()}});
     } catch (const std::exception& e) {
       if (stop.stop_requested()) break;
       failures_.add();
-      if (failure_ != e.what())
-        telemetry::log(telemetry::level::warn, "views are not copied now; it is tried again", {{"error", e.what()}});
+      if (failure_ != e.what()) telemetry::log(telemetry::level::warn, "cannot copy the views; retrying", {{"error", e.what()}});
       failure_ = e.what();
     }
     if (connected_.exchange(false)) pause = first_pause;
@@ -121,7 +120,7 @@ void view_copier::resume(std::string_view checkpoint) {
     while (found && found->sequence < last_.sequence) found = log.next();
     if (last_.sequence != 0 && (!found || found->sequence != last_.sequence || found->checksum != last_.checksum)) {
       to_.give_up();
-      throw copy_failed("the journal is not the one that was copied; a new copy begins");
+      throw copy_failed("the copy belongs to a different journal; starting a new copy");
     }
     records_.resume(in.rest(), *now, types_);
   }

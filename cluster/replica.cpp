@@ -82,12 +82,12 @@ std::optional<found_replica> find_replica(const replica_parts& parts, const stor
   const auto directory = storage::log_directory_of(parts.directory);
   if (storage::id_of_log(directory) != place->log_id)
     throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
-                                                   " is not there; remove this replica from its cluster, and add it as a new one.");
+                                                   " is missing; remove this replica from its cluster, and add it as a new one.");
   found.log =
       storage::open_log(directory, parts.storage.log, [&](const log_entry& e) { found.entries.take(e); }, {{the_shard, place->index}});
   if (found.entries.belongs && found.entries.last < place->index)
     throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
-                                                   " has lost its end; remove this replica from its cluster, and add it as a new one.");
+                                                   " is truncated; remove this replica from its cluster, and add it as a new one.");
   return found;
 }
 
@@ -109,10 +109,10 @@ void make_replica(const replica_parts& parts, const members& who, std::string_vi
   const auto place = storage::read_place(*state->read());
   const bool joins = who.voters.empty();
   if (place && !was_never_let_in(*state->read()) && (!place->closed || joins))
-    throw storage_error(
-        storage_errc::unsupported,
-        joins ? "There is data in " + parts.directory.string() + "; a replica that is to join begins in an empty directory."
-              : "The data in " + parts.directory.string() + " was not closed; start its node once more as it was, and stop it.");
+    throw storage_error(storage_errc::unsupported,
+                        joins ? "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory."
+                              : "The data in " + parts.directory.string() +
+                                    " was not closed cleanly; start its node with the previous settings, then stop it.");
   const auto index = joins ? 0 : std::max<std::uint64_t>(place ? place->index : 0, 1);
   const std::uint64_t term = joins ? 0 : storage::the_term, number = 1;
   const auto directory = storage::log_directory_of(parts.directory);
@@ -191,9 +191,8 @@ void replica::receive(std::string_view message, const fs::path& state, std::uint
   if (!state.empty() && !is_copy_of(state, snapshot)) return;
   if (!state.empty()) received_ = state;
   if (consensus_->step(message) == heard::contradiction)
-    throw storage_error(storage_errc::corrupt,
-                        "The replica in " + parts_.directory.string() +
-                            " has lost what it had acknowledged; remove it from its cluster, and add it as a new one.");
+    throw storage_error(storage_errc::corrupt, "The replica in " + parts_.directory.string() +
+                                                   " has lost acknowledged entries; remove it from its cluster, and add it as a new one.");
 }
 
 void replica::advance() {

@@ -96,7 +96,7 @@ payload read_payload(wire::reader& in, unsigned kind) {
     case wire_literal: return {kind, read_fixed16(in)};
     case wire_bytes: return {kind, 0, in.bytes()};
     case wire_null: return {};
-    default: throw decode_error("an item of a list is of no known kind");
+    default: throw decode_error("an item of a list is of an unknown kind");
   }
 }
 
@@ -316,7 +316,7 @@ value decode_value(wire::reader& in, const type_catalog& types) {
   if (version > 0xFFFF) throw decode_error("a version is out of range");
   const auto fields = in.bytes();
   const auto known = types.by_stored_name.find(name);
-  if (known == types.by_stored_name.end()) throw decode_error("nobody knows the type '" + std::string(name) + "'");
+  if (known == types.by_stored_name.end()) throw decode_error("unknown type '" + std::string(name) + "'");
   return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields);
 }
 

@@ -109,7 +109,7 @@ decimal operator*(decimal a, std::int64_t times) {
   const auto parts_of_one = static_cast<int128>(a.millionths) * times;
   const auto carried = whole + parts_of_one / millionths_end;
   if (!fits_64_bits(carried) || !to_decimal(carried * millionths_end + parts_of_one % millionths_end, product))
-    throw std::overflow_error("a product of decimals is beyond 64 bits before the point");
+    throw std::overflow_error("a product of decimals overflows 64 bits");
   return product;
 }
 
@@ -148,7 +148,7 @@ numeral parse_whole(std::string_view text, std::int64_t& out) {
 
 decimal literals::operator""_dec(const char* text) {
   decimal d;
-  if (parse_decimal(text, d) != numeral::ok) throw std::invalid_argument(std::string(text) + " is no decimal");
+  if (parse_decimal(text, d) != numeral::ok) throw std::invalid_argument(std::string(text) + " is not a decimal");
   return d;
 }
 

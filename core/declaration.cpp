@@ -81,7 +81,7 @@ const field_spec* unerasable(const field_list& fields) {
 void check_fields(const record_type& type) {
   const auto of = " of '" + std::string(type.name) + "' ";
   if (const auto* const f = unerasable(type.fields))
-    mistake("the personal field '" + std::string(f->name) + "'" + of + "could not be erased, as it is no text; make it optional");
+    mistake("the personal field '" + std::string(f->name) + "'" + of + "could not be erased, because it is not a string; make it optional");
   for_each_field(type.fields, [&](const field_spec& f) {
     if (std::ranges::any_of(f.name, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; }))
       mistake("a member" + of + "has a quote, a backslash or a control character in its name");
@@ -99,7 +99,7 @@ void check_action(const resource_declaration& r, const verb_declaration& v) {
     mistake(action + "needs a name of letters, digits and hyphens that begins with a letter");
   const std::set<std::string_view> reserved{"change", "create",  "curies", "events", "read",
                                             "remove", "replace", "self",   "trace",  r.singular};
-  if (reserved.contains(v.action)) mistake(action + "has the name of a path, a link or a permission that is there already; rename it");
+  if (reserved.contains(v.action)) mistake(action + "has the name of a path, a link or a permission that already exists; rename it");
   for (const auto& other : r.verbs) {
     if (&other != &v && name_of(other) == v.action) mistake(action + "has the name of another action or status; rename it");
     if (&other != &v && other.on == verb::action && other.command == v.command)
@@ -114,14 +114,14 @@ void check_create(const resource_declaration& r, const verb_declaration& v) {
   if (&v == &first) return;
   for (const auto* other = &first; other != &v; ++other)
     if (other->on == verb::create && (other->member == v.member || other->command->find(v.member) != nullptr))
-      mistake(form + "cannot be told from '" + std::string(other->command->name) + "'; name a member that only its command has");
+      mistake(form + "cannot be distinguished from '" + std::string(other->command->name) + "'; name a member that only its command has");
   if (const auto* const f = v.command->find(v.member); f == nullptr || f->hidden || !f->required)
     mistake(form + "names '" + v.member + "', which its command does not require; name a field that has .must()");
 }
 
 void check_resource(const resource_declaration& r, std::set<std::string>& collections) {
   if (!collections.insert(r.collection).second) mistake("two collections are called '" + r.collection + "'");
-  if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', as the number of each row is already");
+  if (r.row->find("id") != nullptr) mistake("a member of '" + r.collection + "' is called 'id', which is reserved for the row's number");
   for (const auto& v : r.verbs) {
     if (v.on == verb::create) check_create(r, v);
     if (v.on == verb::action) check_action(r, v);
@@ -229,14 +229,14 @@ void check_services(const system_declaration& system) {
       const std::string name(call.type->name);
       if (c.service->call_of(*call.type) != &call) mistake(service + " declares the call '" + name + "' twice");
       if (call.unknown_type != nullptr && system.receiver_of(*call.unknown_type) == nullptr)
-        mistake("nobody handles '" + std::string(call.unknown_type->name) + "', the unknown result of '" + name + "'");
+        mistake("no context handles '" + std::string(call.unknown_type->name) + "', the unknown result of '" + name + "'");
     }
     for (const auto& w : c.service->webhooks) {
       if (!w.path.starts_with("/webhooks/")) mistake("the path '" + w.path + "' of " + service + " must begin with /webhooks/");
       if (!paths.insert(w.method + w.path).second) mistake("two webhooks have the path '" + w.path + "'");
     }
     if (c.service->resumes_on != nullptr && system.recorder_of(*c.service->resumes_on) == nullptr)
-      mistake("nobody records '" + std::string(c.service->resumes_on->name) + "', on which " + service + " resumes");
+      mistake("no context records '" + std::string(c.service->resumes_on->name) + "', on which " + service + " resumes");
     const auto is_own = [&](const auto& d) { return d.context == c.index; };
     if (std::ranges::any_of(system.notifications, is_own) || std::ranges::any_of(system.views, is_own))
       mistake(service + " cannot own notifications or views; declare another context for them");
@@ -253,9 +253,10 @@ bool fits(const field_spec& parameter, const setting_value& argument) {
 
 void check_sweep(const system_declaration& system, const sweep_declaration& s) {
   const auto it = "tell_all<" + std::string(s.command->name) + "> ";
-  if (system.recorder_of(*s.event) == nullptr) mistake("nobody records '" + std::string(s.event->name) + "', which " + it + "waits for");
+  if (system.recorder_of(*s.event) == nullptr)
+    mistake("no context records '" + std::string(s.event->name) + "', which " + it + "waits for");
   const auto* const receiver = system.receiver_of(*s.command);
-  if (receiver == nullptr) mistake("nobody handles the command of " + it);
+  if (receiver == nullptr) mistake("no context handles the command of " + it);
   const auto& r = *receiver->resource;
   const auto* const finder = find_by<&finder_declaration::name>(r.finders, s.finder);
   if (finder == nullptr || finder->sum_of || finder->is_index)
@@ -265,7 +266,7 @@ void check_sweep(const system_declaration& system, const sweep_declaration& s) {
   const auto sample = with_samples_in_lists(*s.command, 1);
   for (std::size_t i = 0; i < s.arguments.size(); ++i)
     if (const auto& f = finder->parameter(*r.row, i); !fits(f, s.arguments[i](sample.get())))
-      mistake(it + "has an argument that is no value of '" + std::string(f.name) + "'");
+      mistake(it + "has an argument that is not a value of '" + std::string(f.name) + "'");
   // A sweep stores the bound that it has reached, where a restore could not erase it.
   if (finder->up_to && finder->parameter(*r.row, finder->fields.size() - 1).personal)
     mistake(it + "cannot go up to a personal field; use another finder");
@@ -281,7 +282,7 @@ void check_schedules(const system_declaration& system) {
     if (find_by<&schedule_declaration::name>(system.schedules, s.name) != &s) mistake("two schedules are called '" + s.name + "'");
     if (s.catches_up > catches_up_max) mistake(it + "can catch up " + std::to_string(catches_up_max) + " due times at most");
     const auto* const receiver = system.receiver_of(*s.command);
-    if (receiver == nullptr) mistake("nobody handles '" + std::string(s.command->name) + "', which " + it + "sends");
+    if (receiver == nullptr) mistake("no context handles '" + std::string(s.command->name) + "', which " + it + "sends");
     if (receiver->key_of && s.to != 0) mistake("'" + receiver->name + "' is found by a key, so " + it + "cannot have .at()");
     if (!receiver->key_of && receiver->home_of && s.to == 0)
       mistake(it + "cannot make a '" + receiver->name + "', which is placed with others; name its receiver with .at()");
@@ -297,7 +298,7 @@ void check_books(const system_declaration& system) {
     bool has_right = false;
     for (const auto& e : b.entries) {
       const auto* recorder = system.recorder_of(*e.event);
-      if (recorder == nullptr) mistake("nobody records '" + std::string(e.event->name) + "', which the book '" + b.name + "' counts");
+      if (recorder == nullptr) mistake("no context records '" + std::string(e.event->name) + "', which the book '" + b.name + "' counts");
       if (!counted.emplace(e.side, e.event).second)
         mistake("the book '" + b.name + "' counts '" + std::string(e.event->name) + "' twice on one side");
       if (e.side == book_side::left) on_the_left.insert(recorder);
@@ -533,7 +534,7 @@ void system_declaration::check() const {
     for (const auto& h : c.events) check_evolve(c, h);
 
   const auto recorded = [&](const record_type* event, const std::string& by) {
-    if (recorder_of(*event) == nullptr) mistake("nobody records '" + std::string(event->name) + "', which " + by + " waits for");
+    if (recorder_of(*event) == nullptr) mistake("no context records '" + std::string(event->name) + "', which " + by + " waits for");
   };
   for (const auto& p : policies) recorded(p.event, "a policy");
   for (const auto& n : notifications) recorded(n.event, "a notification");
@@ -541,7 +542,7 @@ void system_declaration::check() const {
     for (const auto& p : v.projections) recorded(p.event, "the view '" + v.name + "'");
 
   const auto handled = [&](const record_type* command, const std::string& when) {
-    if (receiver_of(*command) == nullptr) mistake("nobody handles '" + std::string(command->name) + "', " + when);
+    if (receiver_of(*command) == nullptr) mistake("no context handles '" + std::string(command->name) + "', " + when);
   };
   for (const auto& c : contexts)
     for (const auto& a : c.asks) handled(a.command, "which '" + c.name + "' asks for");

@@ -191,7 +191,7 @@ result<scalar> read_decimal(const field_spec& f, std::string_view text) {
   switch (parse_decimal(text, d)) {
     case numeral::ok: return scalar(d);
     case numeral::out_of_range: return out_of_range(f);
-    case numeral::too_fine: return unacceptable(f, "have at most six places behind the point");
+    case numeral::too_fine: return unacceptable(f, "have at most six decimal places");
     case numeral::malformed: break;
   }
   return misread(f);
@@ -213,7 +213,7 @@ result<scalar> read_date(const field_spec& f, std::string_view text) {
   const auto v = std::stoi(digits);
   const std::chrono::year_month_day day{std::chrono::year(v / 10000), std::chrono::month(static_cast<unsigned>(v / 100 % 100)),
                                         std::chrono::day(static_cast<unsigned>(v % 100))};
-  if (!day.ok() || v < 10000) return unacceptable(f, "be a day that the calendar has, such as \"2021-05-05\"");
+  if (!day.ok() || v < 10000) return unacceptable(f, "be a valid date, such as \"2021-05-05\"");
   return scalar(std::int64_t{v});
 }
 
@@ -307,7 +307,7 @@ rejection missing(const field_spec& f) {
   return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + wanted(f) + ".");
 }
 rejection sent_twice(const field_spec& f) { return unacceptable(f, "be sent once, under one of its names"); }
-rejection null_refused(const field_spec& f) { return unacceptable(f, "not be null here; leave it out to keep what there is"); }
+rejection null_refused(const field_spec& f) { return unacceptable(f, "not be null here; leave it out to keep the current value"); }
 
 rejection wrong_count(const field_spec& f, std::size_t count) {
   const auto range = f.min_items == 0 ? "at most " : "between " + std::to_string(f.min_items) + " and ";

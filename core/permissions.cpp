@@ -26,7 +26,7 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
     for (const auto& [name, ignored] : g.items())
       if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
     grant_declaration grant{g["role"], {}, {}};
-    if (!g.contains("may") || !g["may"].is_array()) throw wrong("what '" + grant.role + "' may is no list");
+    if (!g.contains("may") || !g["may"].is_array()) throw wrong("'may' of the role '" + grant.role + "' is not a list");
     for (const auto& what : g["may"]) grant.may.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
     if (const auto own = g.find("own"); own != g.end()) {
       const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
@@ -50,7 +50,7 @@ std::string mistake_in_grants(const resource_declaration& r) {
       return "a grant of '" + r.collection + "' is by '" + std::string(r.row->fields[*g.own].name) +
              "', which is a record or a list; name a plain field";
     for (const auto& what : g.may)
-      if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', which nobody can";
+      if (!is_done_here(what)) return "'" + g.role + "' may '" + what + "' in '" + r.collection + "', but there is no such operation";
   }
   return {};
 }
@@ -71,7 +71,7 @@ nlohmann::json permissions_of(const system_declaration& system) {
 
 void set_permissions(system_declaration& system, const std::string& text) {
   auto wanted = json_or_discarded(text);
-  if (!wanted.is_object()) throw std::invalid_argument("it is no JSON object of collections");
+  if (!wanted.is_object()) throw std::invalid_argument("it is not a JSON object of collections");
   for_each_resource(system, [&](resource_declaration& r) {
     const auto found = wanted.find(r.collection);
     if (found == wanted.end()) return;

@@ -115,7 +115,7 @@ scalar read_scalar(wire::reader& in) {
     }
     case 3: return in.varint() != 0;
     case 4: return in.bytes();
-    default: throw decode_error("a query has a value of a kind that there is not");
+    default: throw decode_error("a query has a value of an unknown kind");
   }
 }
 

@@ -16,11 +16,12 @@ using nlohmann::json;
 rejection rejection_of(group_error why) {
   switch (why) {
     case group_error::policy_violation:
-      return rejection::conflict("There are as many groups as feed.groupsMax allows; delete one that nobody uses, or raise the setting.");
+      return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group, or raise the setting.");
     case group_error::group_id_not_found: return rejection::no_such("group");
     case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
     default:
-      return rejection::stopped("Groups cannot be served now: the node is starting, the lead is changing, or the disk is full. Ask again.");
+      return rejection::stopped(
+          "Groups cannot be served now: the node is starting, the leader is changing, or the disk is full. Try again.");
   }
 }
 
@@ -37,7 +38,7 @@ result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
   auto* const g = f.groups().open(name, f.now_ms(), why);
   if (g == nullptr) return rejection_of(why);
   if (g->members.state() != group_state::empty)
-    return rejection::conflict("Kafka's clients read as this group now, and have its partitions; stop them, or choose another group.");
+    return rejection::conflict("Kafka clients are consuming this group's partitions; stop them, or choose another group.");
   return g;
 }
 
@@ -167,7 +168,7 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     auto& g = **opened;
     const auto committed = g.next_of(*r.of, r.partition);
     if (r.first > committed || r.next > at.end_of(*r.of, r.partition))
-      return done(rejection::conflict("This receipt is not of the group's next events; take a new batch."));
+      return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
     // A late receipt counts, too. A reader that has the partition by now keeps it.
     if (const auto l = g.leases.find({r.of->key, r.partition}); l != g.leases.end() && l->second.number == r.lease_number)
       g.leases.erase(l);

@@ -42,8 +42,8 @@ event_feed::event_feed(feed_settings settings, std::vector<system_source> system
       systems_(std::move(systems)),
       steady_ms_(std::move(steady_ms)),
       topics_(declarations_of(systems_), settings_.aliases),
-      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka's clients, and to groups by HTTP")),
-      lag_(metrics.make_gauge("crema_feed_lag_events", "Events that the consumer group which is furthest behind has not committed")),
+      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka clients, and to groups by HTTP")),
+      lag_(metrics.make_gauge("crema_feed_lag_events", "Largest lag of any consumer group, in events")),
       groups_(settings_, first_shards_of(systems_)) {
   for (const auto& s : systems_) {
     auto& of_system = indexes_.emplace_back();

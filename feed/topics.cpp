@@ -44,7 +44,7 @@ void topic_list::add_alias(const std::string& alias) {
   const auto name = alias.substr(0, equals);
   if (equals == std::string::npos || !is_topic_name(name))
     throw wrong("write NAME=TOPIC, with a name of up to 249 letters, digits, '.', '_' and '-'");
-  if (find(name) != nullptr) throw wrong("there is a topic of this name already; choose another one");
+  if (find(name) != nullptr) throw wrong("a topic with this name already exists; choose another name");
   const auto* const meant = find(alias.substr(equals + 1, slash - equals - 1));
   if (meant == nullptr || meant->is_alias()) {
     std::string names;

@@ -278,7 +278,8 @@ result<outcome> decide(const checkout& s, const refund_checkout& c, const given&
                               "Field 'amount' must be from 1 to " + std::to_string(left.amount) + ": " + to_text(left) + " is left.");
   if (auto why = check_unit(s.provider, wanted, "amount")) return std::move(*why);
   if (s.refunds.size() >= requested_refunds_max && wanted != left)
-    return rejection::conflict("This checkout has " + std::to_string(s.refunds.size()) + " refunds; only all that is left can follow.");
+    return rejection::conflict("This checkout has " + std::to_string(s.refunds.size()) +
+                               " refunds; the next one must refund the full remaining amount.");
   checkout_step d(s, g);
   refund_up_to(d, s.refund_due + wanted.amount, refund_cause::request);
   return std::move(d.decided);

@@ -57,7 +57,7 @@ struct checkout_progress {
   static field_list fields() {
     using p = checkout_progress;
     return {field<&p::refunded>("refunded").means("The sum of the refunds that have succeeded."),
-            field<&p::waived>("waived").means("What failed refunds left due, and the shop has returned in another way."),
+            field<&p::waived>("waived").means("The amount of failed refunds that the shop has returned in another way."),
             field<&p::refund_state>("refundStatus").means("Failed: a manager has to retry or waive what is due."),
             field<&p::comparison>("comparison").means("With the provider's records."),
             field<&p::booked_payment>("bookedPayment").hide(),

@@ -107,10 +107,10 @@ void declare_reconciliation(system_builder& s) {
       .tell_all<audit_unmatched>("findByStatus", "Refunding");
 
   // Both sides of a line are in one event, so a book differs only if a comparison has found a difference.
-  s.book("provider-payments", "The provider has each payment that a checkout has, as far as they have been compared.")
+  s.book("provider-payments", "The provider has the payment of every reconciled checkout.")
       .left("checkouts", adds<payment_compared>(&amounts::ours))
       .right("provider", adds<payment_compared>(&amounts::theirs));
-  s.book("provider-refunds", "The provider has refunded what is due, as far as they have been compared.")
+  s.book("provider-refunds", "The provider has refunded the amount due for every reconciled checkout.")
       .left("due", adds<refunds_compared>(&amounts::ours))
       .right("provider", adds<refunds_compared>(&amounts::theirs));
   s.book("unmatched-payments", "Each payment that belongs to no checkout has been refunded or accepted.")

@@ -113,7 +113,7 @@ provider_statement blank_statement(const subject& c) {
 }
 
 provider_statement answer_to(const subject& c, provider_statement told) {
-  if (told.reference != c.reference) throw std::runtime_error("the answer is about another reference");
+  if (told.reference != c.reference) throw std::runtime_error("the response is about another reference");
   told.source = c.source;
   return told;
 }

@@ -117,7 +117,7 @@ void add_refund(provider_statement& told, const json& item) {
 
 void add_own_refund(provider_statement& told, const subject& c, const json& item) {
   add_refund(told, item);
-  if (told.payment_id != c.payment_id) throw std::runtime_error("the refund is of another payment");
+  if (told.payment_id != c.payment_id) throw std::runtime_error("the refund belongs to another payment");
 }
 
 // Nothing: it is not of a checkout. A refund that was made in Stripe's dashboard has the reference only in its payment.
@@ -187,7 +187,7 @@ call_verdict read_session(const Call& c, const http_response& r, const call_cont
   if (is_missing(r)) return failed_with(c, refusal(r), session_state::missing);
   if (r.status != 200) return call_verdict::look_up(refusal(r));  // of an expiry: the session is not open any more
   auto told = of_session(parse_json(r.body));
-  if (told.session_id != c.session_id) throw std::runtime_error("the answer is about another session");
+  if (told.session_id != c.session_id) throw std::runtime_error("the response is about another session");
   return succeeded_with(c, std::move(told));
 }
 
@@ -199,7 +199,7 @@ template <class Call>
 call_verdict refunded(const Call& c, const json& item) {
   auto told = blank_statement(c);
   add_own_refund(told, c, item);
-  if (told.refunds.front().key != c.refund.key) throw std::runtime_error("the answer is about another refund");
+  if (told.refunds.front().key != c.refund.key) throw std::runtime_error("the response is about another refund");
   return succeeded_with(c, std::move(told));
 }
 

@@ -100,7 +100,7 @@ provider_statement of_payment(const json& payment) {
 
 provider_statement of_response(const http_response& r, const std::string& payment_key) {
   auto told = of_payment(parse_json(r.body));
-  if (told.session_id != payment_key) throw std::runtime_error("the answer is about another payment");
+  if (told.session_id != payment_key) throw std::runtime_error("the response is about another payment");
   return told;
 }
 

@@ -146,7 +146,7 @@ class store {
   /// commit, whatever ends this. Blocks; ends soon after `stop` is asked for.
   /// Throws storage_error: outdated (only a whole copy helps), unsupported, locked, full, stopped, io.
   virtual void update_copy(const std::filesystem::path& /*directory*/, const std::stop_token& /*stop*/) const {
-    throw storage_error(storage_errc::unsupported, "This store has no log that could bring a copy up to date; make a whole one.");
+    throw storage_error(storage_errc::unsupported, "This store has no log for an incremental copy; make a full copy.");
   }
   /// Of a replica: the write sets of its committed entries from index `from` on, without a gap. It ends at the present one, or once those
   /// after the first have `bytes_max`. Empty: its log does not have them all. Any thread.

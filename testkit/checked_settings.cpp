@@ -32,7 +32,7 @@ void check_secrets(const context_declaration& service, const service_secrets& se
 }
 
 void check_currency(const std::string& code) {
-  if (!config::is_currency(code)) throw failure("'" + code + "' is no currency; use a code of ISO 4217, such as \"EUR\".");
+  if (!config::is_currency(code)) throw failure("'" + code + "' is not a currency; use a code of ISO 4217, such as \"EUR\".");
 }
 
 }  // namespace crema::testing

@@ -30,7 +30,7 @@ actors::runtime_settings runtime_settings_for(const system_declaration& system, 
   check_currency(options.currency);
   settings.currency = options.currency;
   settings.partitions = 2;  // each has actors to start
-  if (!config::is_time_zone(options.time_zone)) throw failure("This machine knows no time zone '" + options.time_zone + "'.");
+  if (!config::is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
   settings.time_zone = options.time_zone;
   settings.local_time = config::local_time_in(options.time_zone);
   settings.local_time_in = [](timestamp t, const std::string& zone) { return config::local_time_in(zone)(t); };
@@ -60,7 +60,7 @@ class test_node::running : public virtual_node {
       pass_time(milliseconds(5));
       run_with_services();
     }
-    if (!failed_with.empty()) throw failure("The node cannot go on: " + failed_with);
+    if (!failed_with.empty()) throw failure("The node cannot continue: " + failed_with);
     return done();
   }
   void run_with_services() {
@@ -198,7 +198,7 @@ void test_node::verify(call_site where) const {
   for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
   std::string all;
   for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);
-  if (!all.empty()) throw failure("the node's data are not in order:" + all, where);
+  if (!all.empty()) throw failure("the node's data is inconsistent:" + all, where);
 }
 
 }  // namespace crema::testing

@@ -48,7 +48,7 @@ class bookkeeper : public base_actor {
     shared_.books.follow(shared_.time.wall());
     count();
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::warn, "the books cannot be counted now; it is tried again", {{"error", e.what()}});
+    telemetry::log(telemetry::level::warn, "cannot update the books; retrying", {{"error", e.what()}});
     send_after(this, read_again_after, read_journal_on{});
   }
 
@@ -65,9 +65,9 @@ class bookkeeper : public base_actor {
             std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
       } catch (const storage::storage_error& e) {
         if (e.code() != storage::storage_errc::corrupt) throw;
-        telemetry::log(telemetry::level::error, "the books lack events that cannot be read", {{"error", e.what()}});
+        telemetry::log(telemetry::level::error, "the books skip unreadable events", {{"error", e.what()}});
       } catch (const decode_error& e) {
-        telemetry::log(telemetry::level::error, "the books lack an event that cannot be read", {{"error", e.what()}});
+        telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", e.what()}});
       }
     shared_.books.count(some);
     return some.size() == records_per_turn;

@@ -86,7 +86,7 @@ class housekeeper : public base_actor {
       const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
       return shared_.ages.has_expired(entry.at, sequence) ? std::optional(sequence) : std::nullopt;
     } catch (const std::exception& e) {
-      telemetry::log(telemetry::level::error, "an answer kept under an idempotency key cannot be read", {{"error", e.what()}});
+      telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
       return std::nullopt;
     }
   }
@@ -97,15 +97,15 @@ class housekeeper : public base_actor {
     if (now == short_of_) return;
     short_of_ = now;
     switch (now) {
-      case storage::shortage::none: return telemetry::log(telemetry::level::info, "there is room for more again; requests are taken");
+      case storage::shortage::none: return telemetry::log(telemetry::level::info, "space is available again; accepting requests");
       case storage::shortage::disk:
-        return telemetry::log(telemetry::level::error,
-                              "the disk has no room for more: requests are refused, and what is under way goes on; make room on it, see "
-                              "data.reserveBytes");
+        return telemetry::log(
+            telemetry::level::error,
+            "the disk is full: new requests are rejected, and work in progress continues; free disk space, see data.reserveBytes");
       case storage::shortage::limit:
         return telemetry::log(telemetry::level::error,
-                              "the data file may hardly grow any more: requests are refused, and what is under way goes on; raise "
-                              "data.mapBytesMax and start again");
+                              "the data file is near its size limit: new requests are rejected, and work in progress continues; raise "
+                              "data.mapBytesMax and restart");
     }
   }
 
@@ -129,7 +129,7 @@ class housekeeper : public base_actor {
     ++seen.rounds;
     return between_scrubs;
   } catch (const storage::storage_error& e) {
-    telemetry::log(telemetry::level::warn, "the store cannot be scrubbed now; it is tried again in an hour", {{"error", e.what()}});
+    telemetry::log(telemetry::level::warn, "cannot scrub the store; retrying in an hour", {{"error", e.what()}});
     return between_scrubs;
   }
 

@@ -140,7 +140,7 @@ class projector : public base_actor {
       send_to(this, read_on{});
     } catch (const std::exception& e) {
       // The supervisor starts a new one from the last checkpoint; a record that fails too often is left out of the views.
-      telemetry::log(telemetry::level::warn, "a view could not take in an event", {{"context", context_.name}, {"error", e.what()}});
+      telemetry::log(telemetry::level::warn, "a view could not apply an event", {{"context", context_.name}, {"error", e.what()}});
       quit(caf::sec::runtime_error);
     }
   }
@@ -193,7 +193,7 @@ class projector : public base_actor {
       auto& times = (*failures_)[failed_at];
       if (++times == shared_.settings.poison_attempts)
         telemetry::log(telemetry::level::error,
-                       with_program_name("an event is left out of the views; mend the projection, then run: crema verify --rebuild-views"),
+                       with_program_name("the views skip an event; fix the projection, then run: crema verify --rebuild-views"),
                        {{"context", context_.name}, {"offset", std::to_string(failed_at)}, {"error", e.what()}});
       throw;
     }

@@ -121,7 +121,7 @@ class schedule_service : public base_actor {
     due.settings = &shared_.settings.system;
     return times.declared->make(due);
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "a schedule could not make its command, and skips this due time",
+    telemetry::log(telemetry::level::error, "a schedule could not create its command, and skips this due time",
                    {{"schedule", times.declared->name}, {"due", to_iso_text(due.at)}, {"error", e.what()}});
     return {};
   }

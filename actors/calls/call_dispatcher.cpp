@@ -154,7 +154,7 @@ class call_dispatcher : public base_actor {
                   },
                   [this](const retry_calls& m) {
                     const bool waits = failing_.wake(m.id, shared_.time.steady_ms());
-                    m.done(waits || !m.id ? std::nullopt : std::optional(rejection::conflict("This call is not waiting for another try.")));
+                    m.done(waits || !m.id ? std::nullopt : std::optional(rejection::conflict("This call is not waiting for a retry.")));
                     go_on();
                   },
                   [this](const resolve_call& m) {
@@ -399,7 +399,7 @@ class call_dispatcher : public base_actor {
     if (c.what.tries < s.notify_tries_max && time_left.count() > 0) return retry(c, report.reason, report.retry_after, time_left);
     const auto why = c.what.tries >= s.notify_tries_max ? "tried " + std::to_string(c.what.tries) + " times (notify.attemptsMax)"
                                                         : std::string("older than notify.ageMaxMs");
-    give_up(c, why + "; at last: " + report.reason, report.retry_after);
+    give_up(c, why + "; last error: " + report.reason, report.retry_after);
   }
 
   const call_declaration& declared(const active_call& c) const { return *context_.service->call_of(c.message->payload.type()); }
@@ -469,7 +469,7 @@ class call_dispatcher : public base_actor {
     if (!declared(c).make_lookup)
       end(c, call_verdict::unknown("its request may not be sent again, and it has no lookup"));
     else if (!is_untried(c) && earlier_try_ends.count() > 0)
-      postpone(c, "a try from before the restart may still be under way", earlier_try_ends);
+      postpone(c, "an attempt from before the restart may still be in progress", earlier_try_ends);
     else if (auto first = first_lookup(c); first.is == verdict_kind::follow)
       c.lookup = std::move(first.next);
     else
@@ -538,7 +538,7 @@ class call_dispatcher : public base_actor {
     retried_counter_.add();
     if (v.is != verdict_kind::unauthorized && c.what.tries >= tries_before_unknown &&
         age_of(c) >= repeatable_for(c) + settings_.unknown_after)
-      return end(c, call_verdict::unknown("not settled within " + context_.name + ".unknownAfterMs; at last: " + v.reason));
+      return end(c, call_verdict::unknown("not settled within " + context_.name + ".unknownAfterMs; last error: " + v.reason));
     retry(c, v.reason, report.retry_after, settings_.unknown_after);
   }
 
@@ -623,7 +623,7 @@ class call_dispatcher : public base_actor {
       return rejection::not_found("There is no such call; it may have ended.");
     if (inbox_.state() == inbox::phase::needs_barrier ||
         std::ranges::any_of(in_flight_, [&](const auto& sent) { return sent.second.what.ref == ref; }))
-      return rejection::conflict("A try of this call is under way; resolve it when that has ended.");
+      return rejection::conflict("An attempt of this call is in progress; resolve the call after the attempt ends.");
     auto v = call_verdict::unknown("an operator has resolved it");
     if (wanted.response && context_.service->call_of(c.message->payload.type()) != nullptr) {
       v = verdict_of(c, {wanted.response});
@@ -653,9 +653,9 @@ class call_dispatcher : public base_actor {
 
   telemetry::counter counter_of(const char* of_calls, const char* of_notifications) const {
     if (context_.service)
-      return shared_.metrics.make_counter("crema_calls_total", "Tries of calls to external services by how they ended",
+      return shared_.metrics.make_counter("crema_calls_total", "Attempts to call external services, by result",
                                           {{"context", context_.name}, {"result", of_calls}});
-    return shared_.metrics.make_counter("crema_notifications_total", "Notifications by how a try ended",
+    return shared_.metrics.make_counter("crema_notifications_total", "Notification attempts, by result",
                                         {{"context", context_.name}, {"result", of_notifications}});
   }
 

@@ -53,7 +53,7 @@ void entity::on_exit() {
   // A caller whose chain was cut half-way is told so: its partners' steps undo themselves, and asking again might overtake that.
   if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
     const auto why =
-        "The '" + declaration().name + "' that handled the request was restarted; what others did for the request is being undone.";
+        "The '" + declaration().name + "' that handled the request was restarted; the request's steps in other contexts are being undone.";
     if (!must_arrive(*cause)) shared_.dispatcher.refuse(*cause, rejection::failed(why));
     record_handled(*cause, true, "restarted");
   }
@@ -193,7 +193,7 @@ bool entity::struck(delivery_ptr& d) {
 
 std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.deadline_ms != 0 && shared_.time.steady_ms() >= d.deadline_ms)
-    return rejection::timed_out("The '" + declaration().name + "' had no time left to handle the request.");
+    return rejection::timed_out("The deadline passed before '" + declaration().name + "' could handle the request.");
   if (d.kind != delivery_kind::request) return std::nullopt;
   if (!d.creates && !exists())
     return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
@@ -204,7 +204,7 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
                      {}};
   if (const auto* f = changed_since(d.read_only, state_.fields.data()))
     return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
-                                                        "' cannot be changed so, and what was sent is not its present value: leave " +
+                                                        "' cannot be changed by this request, and differs from its current value: leave " +
                                                         "it out, or read the " + declaration().resource->singular + " again.");
   return std::nullopt;
 }
@@ -223,13 +223,13 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
   }
   try {
     const auto* handler = declaration().handler_of(d->payload.type());
-    if (handler == nullptr) throw std::logic_error("nobody handles " + std::string(d->payload.type().name));
+    if (handler == nullptr) throw std::logic_error("no context handles " + std::string(d->payload.type().name));
     reference_data::reading references(*shared_.references, synced);
     const auto g = circumstances(who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = handler->decide(state_.fields.data(), d->payload.data(), g);
     if (decided && !so_far && d->kind == delivery_kind::request && !d->creates)
       if (const auto* action = declaration().impossible_action(d->payload.type(), state_.fields.data()))
-        decided = rejection::conflict("In its present state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
+        decided = rejection::conflict("In its current state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
                                       " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
     if (const auto goal = references.needs()) {
       await_sync(*goal, d, std::move(so_far));
@@ -250,7 +250,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
       record_handled(*d, !taken, taken ? std::string_view() : name_of(rejection_kind::overloaded));
     }
   } catch (const std::exception& e) {
-    record_handled(*d, true, "it threw");
+    record_handled(*d, true, "the handler threw an exception");
     // A caller's chain is not tried again: its partners' steps undo themselves, and asking again might overtake that.
     if (so_far && !must_arrive(*d)) d->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(d), e.what());
@@ -278,7 +278,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
   for (auto& request : o.asks) {
     const auto command = request.command.type().name;
     const auto* receiver = shared_.system.receiver_of(request.command.type());
-    if (receiver == nullptr) throw std::logic_error("nobody handles " + std::string(command));
+    if (receiver == nullptr) throw std::logic_error("no context handles " + std::string(command));
     const auto& own = declaration();
     const auto* const declared = own.ask_of(request.command.type());
     if (declared == nullptr)
@@ -354,7 +354,7 @@ void entity::on_seen(const seen_elsewhere& seen) {
     if (!decided)
       r.refused = std::move(decided.why());
     else if (!decided->events.empty() || !decided->asks.empty() || decided->has_effects())
-      r.refused = rejection::failed("'" + context.name + "' was asked for what only reads, and wants to do more.");
+      r.refused = rejection::failed("'" + context.name + "' received a read-only ask, but its decision has side effects.");
     else
       r.answer = std::move(decided->answer);
   }
@@ -634,7 +634,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   if (!must_arrive(*d) && shared_.holds.any(self(), d->chain)) {
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
-                                    " may still be taken back; ask again."));
+                                    " may still be undone; try again."));
     return false;
   }
   const bool is_asked = d->kind == delivery_kind::ask;

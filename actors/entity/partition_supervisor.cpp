@@ -464,11 +464,11 @@ class partition_supervisor : public base_actor {
     } catch (const std::exception& e) {
       // Not "there is none": a second aggregate under the key would be made. Asking again would find the same.
       ++d->attempts;
-      return give_up(std::move(d), std::string("who has the key cannot be read: ") + e.what());
+      return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
     }
     const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
     if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
-      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are awake (runtime.activeMax)."));
+      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.awakeMax)."));
     d->to.id = id;
     d->epoch = guard_.epoch;
     // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.
@@ -511,7 +511,7 @@ class partition_supervisor : public base_actor {
     const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
     const auto wait = backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
     shared_.undos.waits_until(d->ref, shared_.time.steady_ms() + wait.count());
-    telemetry::log(telemetry::level::error, with_program_name("an undo fails and is tried again later; see: crema supervisors"),
+    telemetry::log(telemetry::level::error, with_program_name("an undo failed and will be retried; see: crema supervisors"),
                    {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
                     {"undo", std::string(command_name(d->payload))},
                     {"attempts", std::to_string(d->attempts)},

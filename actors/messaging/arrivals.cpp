@@ -28,7 +28,7 @@ class arrivals : public base_actor {
                     try {
                       take(a);
                     } catch (const decode_error& e) {
-                      telemetry::log(telemetry::level::error, "what another shard sends cannot be read, and waits there",
+                      telemetry::log(telemetry::level::error, "cannot read messages from another shard; they stay in its outbox",
                                      {{"shard", std::to_string(a.what.from)}, {"why", e.what()}});
                     }
                   });

@@ -72,7 +72,7 @@ class bulkhead : public base_actor {
 
   void pass(delivery_ptr d, std::int64_t now) {
     if (!breaker_.admit(now))
-      return refuse(*d, "The circuit of '" + context_.name + "' is open: it failed too often lately.",
+      return refuse(*d, "The circuit of '" + context_.name + "' is open: too many recent calls failed.",
                     std::max<std::int64_t>(breaker_.open_for_ms(now), 1));
     const auto number = ++numbers_;
     call c{std::move(d->reply_to), d->ask, now, std::min(d->deadline_ms, now + settings_.call_timeout.count())};
@@ -169,11 +169,12 @@ class bulkhead : public base_actor {
     shared_.dispatcher.refuse(d, rejection::overloaded(why, retry_after_ms));
   }
 
-  void refuse_as_late(delivery& d) { shared_.dispatcher.refuse(d, rejection::timed_out("'" + context_.name + "' had no place in time.")); }
+  void refuse_as_late(delivery& d) {
+    shared_.dispatcher.refuse(d, rejection::timed_out("'" + context_.name + "' had no free bulkhead slot in time."));
+  }
 
   telemetry::counter counter_of(const char* result) const {
-    return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks by how they ended",
-                                        {{"context", context_.name}, {"result", result}});
+    return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks, by result", {{"context", context_.name}, {"result", result}});
   }
 
   void publish() {

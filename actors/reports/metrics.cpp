@@ -31,11 +31,11 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     const auto& c = shared.contexts[context.index];
     const telemetry::labels of{{"context", context.name}};
     gauge("crema_context_awake", "Aggregates in memory, by context", value_of(c.active), of);
-    gauge("crema_mailbox_depth", "Messages on their way or waiting, by context", value_of(c.mailbox), of);
+    gauge("crema_mailbox_depth", "Messages in transit or queued, by context", value_of(c.mailbox), of);
     gauge(
         "crema_outbox_depth", "Durable messages not consumed yet, by receiving context", [&c] { return c.all_waiting(); }, of);
     counter("crema_restarts_total", "Restarts since the start of the node, by context", value_of(c.restarts), of);
-    counter("crema_dead_letters_total", "Messages given up since the start of the node, by context", value_of(c.dead_letters), of);
+    counter("crema_dead_letters_total", "Dead letters since the start of the node, by context", value_of(c.dead_letters), of);
     if (context.service) {
       const auto is_misconfigured = [&] { return !missing_setting(shared, context).empty() || !c.service.unauthorized.get().empty(); };
       const auto age_s = [&] { return std::chrono::duration<double>(oldest_call_age(shared, context).value_or(milliseconds(0))).count(); };
@@ -44,41 +44,39 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
             is_misconfigured, of);
       gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet", age_s, of);
     } else {
-      gauge("crema_notification_receivers_failing", "Receivers of notifications who could not be told lately",
-            value_of(c.failing_receivers), of);
-      gauge("crema_notifications_waiting", "Notifications that wait until their receiver is tried again", value_of(c.waiting_for_receivers),
-            of);
+      gauge("crema_notification_receivers_failing", "Recipients whose recent notifications failed", value_of(c.failing_receivers), of);
+      gauge("crema_notifications_waiting", "Notifications waiting for a retry to their recipient", value_of(c.waiting_for_receivers), of);
     }
     gauge("crema_bulkhead_state", "0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
     gauge("crema_bulkhead_in_flight", "Asks being handled", value_of(c.bulkhead.in_flight), of);
-    gauge("crema_bulkhead_queued", "Asks waiting for a place", value_of(c.bulkhead.queued), of);
+    gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
   gauge("crema_awake_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
-  gauge("crema_undos_failing", "Undos that failed often and are tried again", [&shared] { return shared.undos.stuck(); });
+  gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.in_flight));
   const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system
-  gauge("crema_store_memory_bytes", "What is in the log and not in the data file yet, in memory", [usage] { return usage->memory_bytes; });
-  counter("crema_scrubbed_bytes_total", "Stored bytes compared with their checksums", value_of(shared.scrub.bytes));
-  counter("crema_scrub_rounds_total", "How often all that is stored was compared", value_of(shared.scrub.rounds));
+  gauge("crema_store_memory_bytes", "Memory used by changes that are in the log but not yet in the data file",
+        [usage] { return usage->memory_bytes; });
+  counter("crema_scrubbed_bytes_total", "Stored bytes verified against their checksums", value_of(shared.scrub.bytes));
+  counter("crema_scrub_rounds_total", "Completed scrubs of the store", value_of(shared.scrub.rounds));
   // This one stays: the damage is on this node's disk, whichever node leads.
   const auto damaged = shared.metrics.make_gauge("crema_damaged_values", "Stored values that the last scrub found damaged");
   samplers.emplace_back([damaged, read = value_of(shared.scrub.damaged)] { damaged.set(read()); });
-  counter("crema_clock_jumps_total", "Jumps of the machine's clock that the node followed", [&time] { return time.look().jumps; });
-  counter("crema_store_commits_waited_seconds_total", "Time that commits waited, as the data file could not take as much as came",
+  counter("crema_clock_jumps_total", "System clock jumps that the node accepted", [&time] { return time.look().jumps; });
+  counter("crema_store_commits_waited_seconds_total", "Time that commits were throttled because flushes could not keep up",
           [usage] { return std::chrono::duration<double>(usage->commits_waited).count(); });
   std::vector<std::shared_ptr<const telemetry::gauge>> broken;  // by book
   for (const auto& b : shared.system.books)
     broken.push_back(shared.metrics.make_scoped_gauge(
-        "crema_books_broken", "Numbers whose sides of the book differ for longer than a saga takes", {{"book", b.name}}));
+        "crema_books_broken", "Numbers for which the book has been out of balance for longer than a saga takes", {{"book", b.name}}));
 
   // Builds are planned only at a start.
   std::vector<std::pair<storage::derived_ref, std::shared_ptr<const telemetry::gauge>>> progress;
   for (const auto& b : readable_builds(shared.store))
     if (b.phase != storage::build_phase::removing)
-      progress.emplace_back(
-          b.of, shared.metrics.make_scoped_gauge("crema_build_progress_ratio", "How much of a view or finder is built, from 0 to 1",
-                                                 {{"name", b.name}}));
+      progress.emplace_back(b.of, shared.metrics.make_scoped_gauge("crema_build_progress_ratio",
+                                                                   "Build progress of a view or finder, from 0 to 1", {{"name", b.name}}));
   const auto unfinished = shared.metrics.make_scoped_gauge("crema_builds_unfinished", "Views and finders that are being built or removed");
   const auto failed = shared.metrics.make_scoped_gauge("crema_builds_failed", "Builds of views and finders whose last step failed");
   samplers.emplace_back([&shared, progress, unfinished, failed] {

@@ -62,7 +62,7 @@ nlohmann::json calls_report(const services& shared, const storage::snapshot& now
 nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now);
 /// Why a dead letter must not be replayed; nothing: it may.
 std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
-inline constexpr const char* key_answered = "its Idempotency-Key has been answered since; the caller has asked again.";
+inline constexpr const char* key_answered = "the caller has retried the request, and its Idempotency-Key already has a response.";
 
 /// `trace_id` as trace_ring::recent has it. Null where there is nothing of that trace. `node`: where they were recorded, in a cluster.
 nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node = {});

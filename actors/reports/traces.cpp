@@ -182,7 +182,7 @@ class tree_writer {
     const auto undo = shared_.undos.find(ref);
     if (!undo || undo->tries == 0) return;
     j["notes"].push_back("its undo (" + undo->command + ") failed " + std::to_string(undo->tries) +
-                         " times and is tried again: " + undo->last_error);
+                         " times and is being retried: " + undo->last_error);
   }
 
   std::string name_of(const storage::address& a) const { return aggregate_name(shared_.system.contexts[a.context].name, a.id); }

@@ -306,15 +306,15 @@ bool has_lost_its_key(const services& shared, const storage::dead_letter& letter
 // Sent again, a request or an ask may do what its caller has had done since, by asking again.
 std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
   if (letter.was == storage::letter_kind::message) return std::nullopt;
-  if (letter.was == storage::letter_kind::ask) return "it is an ask, whose asker was answered and whose chain was undone.";
-  if (!letter.idempotency) return "it is a request without an Idempotency-Key, so nobody knows whether its caller has asked again.";
+  if (letter.was == storage::letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain was undone.";
+  if (!letter.idempotency) return "it is a request without an Idempotency-Key, so its caller may already have retried it.";
   const auto now = shared.store.read();
   if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id))
-    return "its Idempotency-Key is older than runtime.idempotencyHours, so nobody knows whether its caller has asked again.";
-  if (has_lost_its_key(shared, letter)) return "its caller has asked again under its Idempotency-Key, in another shard.";
+    return "its Idempotency-Key is older than runtime.idempotencyHours, so its caller may already have retried it.";
+  if (has_lost_its_key(shared, letter)) return "its caller has retried it with the same Idempotency-Key in another shard.";
   try {
     if (now->get(storage::table::idempotency, stored_key(*letter.idempotency))) return key_answered;
-  } catch (const std::exception& e) { return std::string("what was answered under its Idempotency-Key cannot be read: ") + e.what(); }
+  } catch (const std::exception& e) { return std::string("the stored response for its Idempotency-Key cannot be read: ") + e.what(); }
   return std::nullopt;
 }
 

@@ -22,7 +22,7 @@ counted_books::counted_books(const system_declaration& system, std::size_t open_
     position_ = position;
     at_ = at;
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::warn, "what the books had come to cannot be read; they are counted anew", {{"error", e.what()}});
+    telemetry::log(telemetry::level::warn, "cannot read the stored books; recounting them", {{"error", e.what()}});
   }
 }
 
@@ -84,7 +84,7 @@ void counted_books::count_record(const storage::journal_record& r) {
   for (const auto& e : r.events) try {
       sums_.count(e, r.subject.id, r.at);
     } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
-      telemetry::log(telemetry::level::error, "the books lack an event that cannot be read", {{"error", why.what()}});
+      telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", why.what()}});
     }
 }
 

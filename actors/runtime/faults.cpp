@@ -38,11 +38,11 @@ rule rule_of(fault_kind k) {
     case fault_kind::drop:
     case fault_kind::delay:
       return {{scope::link, scope::requests, scope::responses},
-              "a link between two contexts (order->payment), or a service's requests or responses (stripe/requests, stripe/responses)"};
+              "a route between two contexts (order->payment), or a service's requests or responses (stripe/requests, stripe/responses)"};
     case fault_kind::repeat:
       return {{scope::link, scope::requests},
-              "a link (order->payment; stripe->checkout for the results of calls), or a service's requests (stripe/requests)"};
-    case fault_kind::reorder: return {{scope::link}, "a link between two contexts (order->payment)"};
+              "a route (order->payment; stripe->checkout for the results of calls), or a service's requests (stripe/requests)"};
+    case fault_kind::reorder: return {{scope::link}, "a route between two contexts (order->payment)"};
     case fault_kind::stall: return {{scope::child}, "a projector (customercenter/projector)"};
     case fault_kind::fail:
     case fault_kind::torn: return {{scope::journal}, "the journal"};
@@ -70,7 +70,7 @@ rejection unknown_context(std::string_view name, const system_declaration& syste
   const auto near = nearest(name, known);
   std::string all;
   for (const auto k : known) all.append(all.empty() ? "" : ", ").append(k);
-  return bad("target", "names '" + std::string(name.substr(0, 64)) + "', which is no context here; " +
+  return bad("target", "names '" + std::string(name.substr(0, 64)) + "', which is not a context of this system; " +
                            (near.empty() ? "there are: " + all + ", and journal, node, timers, housekeeper, bookkeeper, builder, root."
                                          : "did you mean '" + std::string(near) + "'?"));
 }
@@ -103,16 +103,16 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
 std::optional<rejection> misfit(const fault_request& a) {
   const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
   const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::delay;
-  const auto meaningless = "means nothing to " + std::string(name_of(a.kind)) + "; leave it out.";
-  if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to strike each time.");
+  const auto meaningless = "does not apply to " + std::string(name_of(a.kind)) + "; leave it out.";
+  if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to fire every time.");
   if (!has_chance && a.rate < decimal{1}) return bad("rate", meaningless);
   if (!has_chance && a.count > 0) return bad("count", meaningless);
   const bool said = a.delay_max_ms > 0 || a.delay_min_ms > 0;
   if (said && !needs_delay && a.kind != fault_kind::reorder) return bad("delayMaxMs", meaningless);
   if (a.delay_min_ms > a.delay_max_ms) return bad("delayMaxMs", "must be at least delayMinMs.");
-  if (!said && needs_delay) return bad("delayMaxMs", "says how long at the most, in ms; give it, such as 620.");
-  if (a.kind == fault_kind::jump && a.by_ms == 0) return bad("byMs", "says how far the clock jumps, in ms; give it, such as 3600000.");
-  if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "means something to jump only; leave it out.");
+  if (!said && needs_delay) return bad("delayMaxMs", "is required: the maximum delay in ms, such as 620.");
+  if (a.kind == fault_kind::jump && a.by_ms == 0) return bad("byMs", "is required: the clock offset in ms, such as 3600000.");
+  if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "applies only to jump; leave it out.");
   return std::nullopt;
 }
 
@@ -153,14 +153,14 @@ std::vector<field_spec> fault_request::fields() {
   return {field<&r::target>("target").must().length(1, 100).means(
               "payment, payment/17, payment/partition-3, order->payment, stripe/requests, journal, node"),
           field<&r::kind>("kind").must(),
-          field<&r::rate>("rate").at_least(0).at_most(1).means("Share of the occasions on which it strikes; 1: each."),
-          field<&r::count>("count").at_least(0).means("How often it strikes at the most; 0: no limit."),
-          field<&r::duration_ms>("durationMs").at_least(0).at_most(day_ms).means("How long it lasts; 0: until it is removed."),
+          field<&r::rate>("rate").at_least(0).at_most(1).means("Probability that the fault fires; 1: always."),
+          field<&r::count>("count").at_least(0).means("Maximum number of times that the fault fires; 0: no limit."),
+          field<&r::duration_ms>("durationMs").at_least(0).at_most(day_ms).means("Duration of the fault; 0: until it is removed."),
           field<&r::delay_min_ms>("delayMinMs").at_least(0).at_most(delay_ms_max),
           field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
-          field<&r::by_ms>("byMs").at_least(-366 * day_ms).at_most(366 * day_ms).means("jump: how far the wall clock is off."),
-          field<&r::seed>("seed").at_least(0).means("The same seed strikes in the same places; 0: any."),
-          field<&r::note>("note").length(0, 200).means("For people who look at the list.")};
+          field<&r::by_ms>("byMs").at_least(-366 * day_ms).at_most(366 * day_ms).means("jump: the offset of the wall clock."),
+          field<&r::seed>("seed").at_least(0).means("Random seed, for repeatable faults; 0: any."),
+          field<&r::note>("note").length(0, 200).means("A note to show in the list of faults.")};
 }
 
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,

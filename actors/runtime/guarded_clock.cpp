@@ -27,12 +27,12 @@ timestamp guarded_clock::wall() const noexcept {
   if (std::abs(off) <= jump_min_ms_) {
     if (std::abs(off) > slewed_ms) ahead_ms_.store(now - steady, std::memory_order_relaxed);
     if (since != trusted && doubted_since_ms_.compare_exchange_strong(since, trusted))
-      telemetry::log(telemetry::level::info, "the machine's clock is right again; its jump was not followed");
+      telemetry::log(telemetry::level::info, "the system clock is correct again; its jump was ignored");
     return {now};
   }
   if (since == trusted) {
     if (doubted_since_ms_.compare_exchange_strong(since, steady))
-      telemetry::log(telemetry::level::warn, "the machine's clock has jumped; it is followed if it stays so (runtime.clockSettleMs)",
+      telemetry::log(telemetry::level::warn, "the system clock has jumped; the new time is accepted if it persists (runtime.clockSettleMs)",
                      {{"by_ms", std::to_string(off)}});
     return {expected};
   }
@@ -45,8 +45,7 @@ timestamp guarded_clock::wall() const noexcept {
   ++jumps_;
   telemetry::log(
       telemetry::level::warn,
-      with_program_name(
-          "the machine's clock stays where it has jumped to, and is followed; 'crema verify' tells what was dated by a wrong one"),
+      with_program_name("the system clock's jump persisted and is accepted; 'crema verify' reports records with wrong timestamps"),
       {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
   return {now};
 }

@@ -7,7 +7,7 @@ namespace crema::actors {
 
 storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types) {
   wire::reader in(stored);
-  if (in.byte() != 0) throw decode_error("a step stands where a message should");
+  if (in.byte() != 0) throw decode_error("expected a message, but found a step");
   return storage::decode_message(in, types);
 }
 

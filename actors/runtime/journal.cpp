@@ -27,7 +27,7 @@ journal::journal(storage::store& store, const system_declaration& system, const 
       batch_records_(metrics.make_histogram("crema_journal_batch_records", "Steps written by one commit",
                                             {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000})),
       commit_seconds_(
-          metrics.make_histogram("crema_journal_commit_seconds", "Time of one commit, with its sync", telemetry::latency_bounds())) {}
+          metrics.make_histogram("crema_journal_commit_seconds", "Commit duration, including the sync", telemetry::latency_bounds())) {}
 
 journal::~journal() { stop(); }
 
@@ -169,9 +169,10 @@ void journal::drop_queue() {
 void journal::fail(const std::exception& why) {
   if (failed_.exchange(true)) return;
   if (dynamic_cast<const storage::superseded*>(&why) != nullptr)
-    telemetry::log(telemetry::level::info, "the lead is lost: the actors here end, and the next leader goes on from what is committed");
+    telemetry::log(telemetry::level::info,
+                   "leadership lost: the actors on this node stop, and the next leader continues from the last commit");
   else
-    telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from what is on disk",
+    telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from disk",
                    {{"reason", why.what()}});
   drop_queue();
   changed_.notify_one();

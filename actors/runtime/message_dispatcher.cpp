@@ -59,8 +59,7 @@ void hold_ticket::confirm() {
 }
 
 message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared)
-    : shared_(shared),
-      undone_steps_(shared.metrics.make_counter("crema_steps_undone_total", "Steps of failed chains that were taken back")) {
+    : shared_(shared), undone_steps_(shared.metrics.make_counter("crema_steps_undone_total", "Steps of failed chains that were undone")) {
   for (const auto& c : shared.system.contexts)
     fed_by_.push_back(receivers_behind(shared.system, c.index, shared.settings.notification_service));
 }

@@ -11,7 +11,8 @@ namespace {
 
 const context_declaration& context_with(const system_declaration& system, const record_type& state) {
   const auto found = std::ranges::find(system.contexts, &state, &context_declaration::state);
-  if (found == system.contexts.end()) throw std::logic_error("a rule looks up '" + std::string(state.name) + "', the state of no context");
+  if (found == system.contexts.end())
+    throw std::logic_error("a rule looks up '" + std::string(state.name) + "', which is not the state of any context");
   return *found;
 }
 

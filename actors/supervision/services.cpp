@@ -44,11 +44,10 @@ services::services(const system_declaration& declared, const runtime_settings& s
       directory(declared.contexts.size(), s.partitions, s.place.shards) {
   const auto now = st.read();
   if (const auto ahead = records.last().ms - t.wall().ms; records.last().ms != 0 && ahead > s.clock_jump_min.count())
-    telemetry::log(
-        telemetry::level::warn,
-        with_program_name(
-            "the last record is dated later than now: this machine's clock is wrong, or one was; 'crema verify' tells which records"),
-        {{"ahead_ms", std::to_string(ahead)}});
+    telemetry::log(telemetry::level::warn,
+                   with_program_name(
+                       "the last record has a future timestamp: a system clock is or was wrong; 'crema verify' lists the affected records"),
+                   {{"ahead_ms", std::to_string(ahead)}});
   for (const auto& c : declared.contexts) {
     auto& status = contexts[c.index];
     status.last_id = storage::read_number(*now, storage::table::meta, storage::counter_key(c.id)).value_or(0);

@@ -87,7 +87,7 @@ void supervisor::on_failed(std::size_t i, const caf::error& reason) {
   count_failure(i);
   show(c, "restarting", wait.value_or(milliseconds(0)));
   if (!wait) {
-    telemetry::log(telemetry::level::error, "too many restarts; the failure goes up the tree",
+    telemetry::log(telemetry::level::error, "too many restarts; escalating to the parent supervisor",
                    {{"child", path_ + c.name}, {"reason", c.last_failure}});
     return escalate(i);
   }

@@ -24,16 +24,16 @@ constexpr auto examples = R"(Examples:
   crema serve                                       {system} on http://127.0.0.1:8080, data in ./data
   crema serve --set payment.bulkhead.callTimeoutMs=610
   crema config explain                              every setting: meaning, default, bounds, value, origin
-  crema events --follow                             everything that happens, as it happens
-  crema supervisors                                 who runs, who failed, who was restarted
-  crema outbox                                      which messages wait, why, and since when; crema holds: which steps
-  crema calls list                                  external services, and the calls that wait for them
-  crema books                                       whether orders, payments and all else agree
-  crema trace order/11                              what led to what, message by message, with times
+  crema events --follow                             print new events as they are recorded
+  crema supervisors                                 the supervision tree, with failures and restarts
+  crema outbox                                      waiting messages, with reason and age; crema holds: pending steps
+  crema calls list                                  external services, and their pending calls
+  crema books                                       check that orders, payments and other totals balance
+  crema trace order/11                              the causal tree of an order, with timings
   crema context stop payment                        then try an order; its durable messages wait
   crema context start payment
   crema fault add payment --kind slow --delay 400-620 --for 30s
-  crema backup /var/backups/crema-1                 hot and consistent, while orders come in
+  crema backup /var/backups/crema-1                 a consistent backup while the node serves
   crema restore /var/backups/crema-1 --data ./data-restored --to 2021-02-25T04:28:24.716Z
 
 `crema COMMAND --help` shows a command's options. Exit codes: 0 done, 1 failed, 2 usage or settings.)";
@@ -76,12 +76,12 @@ int change_calls(const remote& node, const char* change, const std::string& serv
 }
 
 int retry_calls(const remote& node, const call_options& o) {
-  if (o.id.empty()) return change_calls(node, "retry", o.service, "The calls that waited for their next try are tried now.");
-  return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/retry", "{}"), "Call " + o.id + " is tried now.");
+  if (o.id.empty()) return change_calls(node, "retry", o.service, "Retrying all calls that were waiting for a retry.");
+  return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/retry", "{}"), "Retrying call " + o.id + ".");
 }
 
 int resolve_call(const remote& node, const call_options& o) {
-  if (!o.unknown && !o.status) throw usage_error("say how the call ended: --status with --body-file, or --unknown");
+  if (!o.unknown && !o.status) throw usage_error("specify the result of the call: --status with --body-file, or --unknown");
   nlohmann::json wanted{{"result", "unknown"}};
   if (o.status) {
     std::ifstream file(o.body_file, std::ios::binary);
@@ -164,9 +164,9 @@ class command_line {
       return ok;
     });
     for (auto* const command : remote_commands_) {  // behind their own options
-      command->add_option("--url", args_.url, "The node to speak to")->envname("CREMA_URL")->capture_default_str();
+      command->add_option("--url", args_.url, "URL of the node")->envname("CREMA_URL")->capture_default_str();
       command->add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
-      command->add_flag("--json", args_.json, "Print JSON, for programs");
+      command->add_flag("--json", args_.json, "Print JSON");
     }
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
     fill_in_footers(app_);
@@ -256,7 +256,7 @@ class command_line {
   void take_settings(CLI::App& to) {
     to.add_option("--config", args_.config_file, "A settings file (JSON, comments allowed)")->envname("CREMA_CONFIG");
     to.add_option("--data", args_.data, "The data directory (data.directory)");
-    to.add_option("--set", args_.sets, "One setting, stronger than file and environment; may be repeated")
+    to.add_option("--set", args_.sets, "Override a setting of the file or environment; may be repeated")
         ->type_name("NAME=VALUE")
         ->allow_extra_args(false);
   }
@@ -268,7 +268,7 @@ class command_line {
   void take_system_or_all(CLI::App& to) {
     take_system(to, "SYSTEM");
     to.add_flag_callback(
-          "--all", [this] { args_.system.clear(); }, "Every system, each below a prefix of its name")
+          "--all", [this] { args_.system.clear(); }, "All systems, each under its name as a path prefix")
         ->excludes("SYSTEM");
   }
 
@@ -300,10 +300,10 @@ class command_line {
     });
     take_system_or_all(c);
     take_settings(c);
-    c.add_option("--listen", args_.listen, "The address of the front door (http.listen)")->type_name("HOST:PORT");
+    c.add_option("--listen", args_.listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
     c.add_option("--node", args_.node_name, "This node's name in a cluster (cluster.node)")->type_name("NAME");
-    c.add_option("--cluster-listen", args_.node_listen, "Where other nodes reach it (cluster.listen)")->type_name("HOST:PORT");
-    c.add_option("--join", args_.join, "Where a node of the cluster listens; repeated for each (cluster.join)")
+    c.add_option("--cluster-listen", args_.node_listen, "Address for peer connections (cluster.listen)")->type_name("HOST:PORT");
+    c.add_option("--join", args_.join, "Peer address of a cluster node; repeat for each node (cluster.join)")
         ->type_name("HOST:PORT")
         ->allow_extra_args(false);
     c.footer(
@@ -318,67 +318,68 @@ class command_line {
 
   void add_context() {
     auto& group = add_group("context", "List, stop and start the contexts of a running node");
-    add_remote(group, "list", "Their states", [this] {
+    add_remote(group, "list", "List the contexts and their states", [this] {
       return node().list("/actuator/contexts", "contexts", {"name", "state", "awake", "outbox"}, "This node has no contexts.");
     });
     for (const bool running : {false, true}) {
-      auto& c = add_remote(group, running ? "start" : "stop", running ? "Take messages again" : "Take no messages; durable ones wait",
-                           [this, running] { return switch_context(node(), args_.context, running); });
+      auto& c =
+          add_remote(group, running ? "start" : "stop", running ? "Start a stopped context" : "Stop a context; its durable messages wait",
+                     [this, running] { return switch_context(node(), args_.context, running); });
       c.add_option("NAME", args_.context, "The context")->required();
     }
     group.footer("Examples:\n  crema context list\n  crema context stop drink\n  crema context start drink");
   }
 
   void add_health() {
-    auto& c = add_remote(app_, "health", "Whether a running node is ready, and what is wrong; for probes, too",
+    auto& c = add_remote(app_, "health", "Check a running node's readiness and list problems; usable as a probe",
                          [this] { return show_health(node(), args_.live); });
-    c.add_flag("--live", args_.live, "Only whether it is alive: one that is not has to be restarted");
+    c.add_flag("--live", args_.live, "Check liveness only; a node that fails this check needs a restart");
     c.footer(
-        "Exit code 0: it is. 1: it is not, or does not answer.\nExamples:\n  crema health\n  crema health --live --url "
+        "Exit code 0: healthy. 1: unhealthy, or no response.\nExamples:\n  crema health\n  crema health --live --url "
         "http://127.0.0.1:8081");
   }
 
   void add_supervisors() {
-    auto& c = add_remote(app_, "supervisors", "Show a running node's supervision tree: who runs, who failed, who was restarted",
+    auto& c = add_remote(app_, "supervisors", "Show a running node's supervision tree, with failures and restarts",
                          [this] { return show_supervisors(node(), args_.all); });
-    c.add_flag("--all", args_.all, "Also each of many children that have nothing to tell");
+    c.add_flag("--all", args_.all, "Also list the children that have nothing to report");
     c.footer("Examples:\n  crema supervisors\n  crema supervisors --all --json");
   }
 
   void add_cluster() {
-    auto& group = add_group("cluster", "Look at the nodes that serve a system together, and change what they do");
-    auto& s = add_remote(group, "status", "Who leads, who follows, and what is wrong",
+    auto& group = add_group("cluster", "Inspect and manage the nodes of a cluster");
+    auto& s = add_remote(group, "status", "Show leaders, followers and problems",
                          [this] { return args_.watch ? watch_cluster(node(), err_) : show_cluster(node()); });
-    s.add_flag("--watch", args_.watch, "Show it anew each second");
+    s.add_flag("--watch", args_.watch, "Refresh every second");
     auto& d = add_remote(group, "drain", "Take a node out of service, and wait until it can be stopped",
                          [this] { return drain_node(node(), args_.node_name, args_.timeout, err_); });
-    d.add_option("NODE", args_.node_name, "Its name")->required();
+    d.add_option("NODE", args_.node_name, "Name of the node")->required();
     d.add_option("--timeout", args_.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
     d.footer(
-        "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the time has passed.\n"
-        "Examples:\n  crema cluster drain n2 --timeout 2h");
-    const cluster_change changes[] = {
-        {"add", "Let a drained node do its part again; a new node only has to be started", " does its part again."},
-        {"lead", "Hand the lead to a node", " leads."},
-        {"remove", "Take a node that is gone for good out of the cluster", " is out of the cluster."}};
+        "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the timeout expired.\n"
+        "Examples:\n"
+        "  crema cluster drain n2 --timeout 2h");
+    const cluster_change changes[] = {{"add", "Return a drained node to service; a new node joins when it starts", " is back in service."},
+                                      {"lead", "Transfer leadership to a node", " leads."},
+                                      {"remove", "Remove a permanently lost node from the cluster", " was removed from the cluster."}};
     for (const auto& what : changes) {
       auto& c =
           add_remote(group, what.name.c_str(), what.help.c_str(), [this, what] { return change_node(node(), args_.node_name, what); });
-      c.add_option("NODE", args_.node_name, "Its name")->required();
+      c.add_option("NODE", args_.node_name, "Name of the node")->required();
     }
-    auto& o = add_command(group, "recover", "Make a node a cluster of one, where a majority of the nodes is lost for good",
+    auto& o = add_command(group, "recover", "Turn a node into a single-node cluster after a majority is permanently lost",
                           [this] { return does_.recover(settings(), args_.yes); });
-    o.add_flag("--yes", args_.yes, "Do it, and do not only say what it means");
+    o.add_flag("--yes", args_.yes, "Perform the recovery instead of describing it");
     take_settings(o);
     group.footer("Examples:\n  crema cluster status --watch\n  crema cluster drain n2");
   }
 
   void add_certs() {
-    auto& c = add_command(app_, "certs", "Make certificates, for trying out, without an authority of your own",
+    auto& c = add_command(app_, "certs", "Create development certificates",
                           [this] { return does_.make_certificates(args_.directory, args_.names); });
-    c.add_option("DIR", args_.directory, "Where they are written; an authority that is there signs them, or else a new one")->required();
-    c.add_option("NAME", args_.names, "Hosts, addresses, or nodes of a cluster")->required()->check([](const std::string& name) {
-      return config::is_host(name) ? std::string() : name + " is neither a host's name nor an address";
+    c.add_option("DIR", args_.directory, "Output directory; its certificate authority is reused, or created if missing")->required();
+    c.add_option("NAME", args_.names, "Host names, addresses or cluster node names")->required()->check([](const std::string& name) {
+      return config::is_host(name) ? std::string() : name + " is neither a host name nor an address";
     });
     c.footer(
         "Examples:\n  crema certs ./certificates localhost\n"
@@ -389,7 +390,7 @@ class command_line {
   // What a token or a key says of its owner.
   void take_identity(CLI::App& c) {
     c.add_option("--role", args_.roles, "A role: customer, barista, manager, operator …")->required()->allow_extra_args(false);
-    c.add_option("--claim", args_.claims, "What the person owns, as the fields are called")
+    c.add_option("--claim", args_.claims, "A claim that identifies the principal's own rows, by field name")
         ->type_name("NAME=VALUE")
         ->allow_extra_args(false)
         ->check([](const std::string& text) { return config::is_assignment(text) ? std::string() : text + " is not NAME=VALUE"; });
@@ -401,13 +402,13 @@ class command_line {
   }
 
   void add_token() {
-    auto& c = add_command(app_, "token", "Print a token, for trying out, without an authorisation server", [this] {
+    auto& c = add_command(app_, "token", "Print a development token, without an authorization server", [this] {
       return does_.make_token({args_.directory, args_.roles, claims(), args_.hours});
     });
-    c.add_option("DIR", args_.directory, "Where the key is that signs it; made at the first call. A node needs DIR/tokens.json")
+    c.add_option("DIR", args_.directory, "Directory of the signing key, which is created on first use. A node needs DIR/tokens.json")
         ->required();
     take_identity(c);
-    c.add_option("--hours", args_.hours, "How long it counts")->capture_default_str()->check(CLI::Range(1, 87600));
+    c.add_option("--hours", args_.hours, "Validity period")->capture_default_str()->check(CLI::Range(1, 87600));
     c.footer(
         "Examples:\n  crema token ./secrets --role customer --claim phoneNumber=01012345678\n"
         "  crema serve --set security.keysFile=secrets/tokens.json\n"
@@ -415,14 +416,14 @@ class command_line {
   }
 
   void add_key() {
-    auto& c = add_command(app_, "key", "Let a program in: print an API key for it, or name its certificate", [this] {
+    auto& c = add_command(app_, "key", "Authorize a program: print an API key for it, or register its certificate", [this] {
       return does_.make_key({args_.directory, args_.names.front(), args_.roles, claims(), args_.certificate, args_.days});
     });
-    c.add_option("FILE", args_.directory, "The list of machines, security.machinesFile. It has only the key's digest")->required();
-    c.add_option("NAME", args_.names, "What it is called; one of that name is replaced")->required()->expected(1);
+    c.add_option("FILE", args_.directory, "The list of machines, security.machinesFile. It stores only the key's digest")->required();
+    c.add_option("NAME", args_.names, "Name of the machine; replaces an entry of the same name")->required()->expected(1);
     take_identity(c);
-    c.add_option("--certificate", args_.certificate, "The name (CN) in the client certificate that it shows instead of a key");
-    c.add_option("--days", args_.days, "How long it counts; for ever by default")->check(CLI::Range(1, 36500));
+    c.add_option("--certificate", args_.certificate, "Common name (CN) of a client certificate to accept instead of a key");
+    c.add_option("--days", args_.days, "Validity period; unlimited by default")->check(CLI::Range(1, 36500));
     c.footer(
         "A node reads the list when it starts, and on SIGHUP.\n"
         "Examples:\n  crema key machines.json till-3 --role barista > till-3.key\n"
@@ -431,27 +432,30 @@ class command_line {
   }
 
   void add_audit() {
-    auto& group = add_group("audit", "Look after the log of who managed the node, and who was refused");
-    auto& c = add_command(group, "verify", "Whether somebody has changed it", [this] {
+    auto& group = add_group("audit", "Check the audit log of management actions and denied requests");
+    auto& c = add_command(group, "verify", "Check the audit log for tampering", [this] {
       return does_.verify_audit(std::filesystem::path(settings().get_text("data.directory")) / "logs" / "audit.log", args_.noted);
     });
-    c.add_option("--noted", args_.noted, "A digest that an earlier call has printed: then nothing up to there has been exchanged");
+    c.add_option("--noted", args_.noted, "A digest from an earlier run; proves that the log up to that line was not replaced");
     take_settings(c);
-    group.footer("Exit code 1: it was changed.\nExamples:\n  crema audit verify --data /var/lib/crema");
+    group.footer("Exit code 1: the log was modified.\nExamples:\n  crema audit verify --data /var/lib/crema");
   }
 
   void add_waiting() {
-    auto& h = add_remote(app_, "holds", "List the pending steps of a running node: whose, for whom, why, and since when",
+    auto& h = add_remote(app_, "holds", "List a running node's pending steps, with their caller, reason and age",
                          [this] { return show_holds(node(), args_.context); });
     h.add_option("--context", args_.context, "Only steps of this context");
     h.footer(
-        "A step that was taken for another aggregate's request is pending until that one confirms it, or it is undone.\n"
-        "What is wrong comes first, then what is oldest.\nExamples:\n  crema holds\n  crema holds --context payment");
-    auto& o = add_remote(app_, "outbox", "List the durable messages of a running node that wait: from, to, why, and since when",
+        "A step that was taken for another aggregate's request is pending until that aggregate confirms it, or it is undone.\n"
+        "Problems are listed first, then the oldest steps.\n"
+        "Examples:\n"
+        "  crema holds\n"
+        "  crema holds --context payment");
+    auto& o = add_remote(app_, "outbox", "List a running node's waiting durable messages, with sender, receiver, reason and age",
                          [this] { return show_outbox(node(), args_.context); });
     o.add_option("--context", args_.context, "Only messages to this context");
     o.footer(
-        "What is wrong comes first, then what is oldest.\nExamples:\n  crema outbox\n  crema outbox --context drink --json | jq "
+        "Problems are listed first, then the oldest messages.\nExamples:\n  crema outbox\n  crema outbox --context drink --json | jq "
         ".messages[0]");
   }
 
@@ -459,37 +463,44 @@ class command_line {
     auto& group = add_group("calls", "List, retry and resolve the calls to external services; resume them after a restore");
     auto& o = args_.call;
     const auto take_service = [&](CLI::App& to) { return to.add_option("--service", o.service, "Only the calls to this service"); };
-    auto& list = add_remote(group, "list", "Each service, and its calls that have no result yet",
-                            [this] { return show_calls(node(), args_.call.service); });
+    auto& list =
+        add_remote(group, "list", "List the services and their pending calls", [this] { return show_calls(node(), args_.call.service); });
     take_service(list);
     list.footer(
-        "What is wrong comes first, then what is oldest; at most 100 calls of each shard. Search the service's dashboard for a key.");
+        "Problems are listed first, then the oldest calls; at most 100 calls of each shard. Search the service's dashboard for a key.");
 
-    auto& retry = add_remote(group, "retry", "Try one call now, or all", [this] { return retry_calls(node(), args_.call); });
-    take_service(retry)->excludes(retry.add_option("ID", o.id, "Its id in the list; left out: all"));
+    auto& retry = add_remote(group, "retry", "Retry one call or all calls now", [this] { return retry_calls(node(), args_.call); });
+    take_service(retry)->excludes(retry.add_option("ID", o.id, "Id of the call; default: all calls"));
     retry.footer(
         "This only ends the back-off, and is always safe: the key and the request stay the same. An open circuit, the rate limit and\n"
-        "the pause after a restore still hold.\nExamples:\n  crema calls retry 4711-1\n  crema calls retry --service stripe");
+        "the pause after a restore still apply.\n"
+        "Examples:\n"
+        "  crema calls retry 4711-1\n"
+        "  crema calls retry --service stripe");
 
-    auto& resolve = add_remote(group, "resolve", "End a call by hand", [this] { return resolve_call(node(), args_.call); });
-    resolve.add_option("ID", o.id, "Its id in the list")->required();
+    auto& resolve = add_remote(group, "resolve", "Set the result of a call manually", [this] { return resolve_call(node(), args_.call); });
+    resolve.add_option("ID", o.id, "Id of the call")->required();
     auto* const status = resolve.add_option("--status", o.status, "The HTTP status of the response that the service gave");
     resolve.add_option("--body-file", o.body_file, "A file with the body of that response")->type_name("FILE")->needs(status);
-    resolve.add_flag("--unknown", o.unknown, "Nobody knows what the service did")->excludes(status);
+    resolve.add_flag("--unknown", o.unknown, "Record the result as unknown")->excludes(status);
     resolve.footer(
         "This cannot be undone, and the call is never sent again. First search the service's dashboard or request log for its key.\n"
         "The system reads your response as it would read the service's, and refuses one that does not settle the call.\n"
-        "With --unknown the aggregate is told so; if it has no command for that, the call becomes a dead letter.\n"
-        "Examples:\n  crema calls resolve 4711-1 --status 200 --body-file response.json\n  crema calls resolve 4711-1 --unknown");
+        "With --unknown the aggregate receives an unknown result; if it has no command for that, the call becomes a dead letter.\n"
+        "Examples:\n"
+        "  crema calls resolve 4711-1 --status 200 --body-file response.json\n"
+        "  crema calls resolve 4711-1 --unknown");
 
     auto& resume = add_remote(group, "resume", "End the pause after a restore",
                               [this] { return change_calls(node(), "resume", args_.call.service, "Calls are sent again."); });
     take_service(resume);
     resume.footer(
-        "After a restore, a service may have done things that the restored data do not know. So calls that change something are\n"
-        "paused. A system that reconciles with the service resumes them by itself. Otherwise compare the calls that wait with the\n"
+        "After a restore, a service may have made changes that the restored data lacks, so calls that change something are\n"
+        "paused. A system that reconciles with the service resumes them automatically. Otherwise compare the waiting calls with the\n"
         "service's records, resolve those that must not be sent, and then resume. It applies to all shards.\n"
-        "Examples:\n  crema calls list\n  crema calls resume --service stripe");
+        "Examples:\n"
+        "  crema calls list\n"
+        "  crema calls resume --service stripe");
     group.footer("Examples:\n  crema calls list\n  crema calls retry 4711-1\n  crema calls resolve --help\n  crema calls resume --help");
   }
 
@@ -501,109 +512,122 @@ class command_line {
   }
 
   void add_books() {
-    auto& c = add_remote(app_, "books", "Show what must agree in a running node, order by order, and whether it does",
+    auto& c = add_remote(app_, "books", "Show whether a running node's books (double-entry checks) balance",
                          [this] { return show_books(node()); });
     c.footer(
-        "A book is pending while something may be under way, and broken when its sides differ for longer than books.pendingSeconds.\n"
-        "Exit code 1: a book is broken.\nExamples:\n  crema books\n  crema books --json | jq .status");
+        "A book is pending while work may be in progress, and broken when its sides differ for longer than books.pendingSeconds.\n"
+        "Exit code 1: a book is broken.\n"
+        "Examples:\n"
+        "  crema books\n"
+        "  crema books --json | jq .status");
   }
 
   void add_events() {
     auto& c = add_remote(app_, "events", "Print the event stream of a running node", [this] { return print_events(node(), args_.events); });
-    c.add_option("--from", args_.events.from, "The first offset, alone or behind its history: 0123456789abcdef-17");
-    c.add_flag("--follow", args_.events.follow, "Go on as events happen");
-    c.add_option("--type", args_.events.type, "Only events of this type, say PaymentApproved");
+    c.add_option("--from", args_.events.from, "The first offset, optionally prefixed with its history id: 0123456789abcdef-17");
+    c.add_flag("--follow", args_.events.follow, "Keep printing new events");
+    c.add_option("--type", args_.events.type, "Only events of this type, such as PaymentApproved");
     c.add_option("--context", args_.events.context, "Only events of this context");
-    c.add_option("--id", args_.events.id, "Only events of the aggregate of this number");
+    c.add_option("--id", args_.events.id, "Only events of the aggregate with this number");
     c.footer(
         "Examples:\n  crema events --follow\n  crema events --type CancelFailed --json | jq .\n  crema events --context order --id 11");
   }
 
   void add_trace() {
-    auto& c = add_remote(app_, "trace", "Print what led to what for an aggregate of any age, or for a recent request",
+    auto& c = add_remote(app_, "trace", "Print the causal tree of an aggregate, or the spans of a recent request",
                          [this] { return show_trace(node(), terminal_of_stdout(), args_.traced, args_.mermaid); });
-    c.add_option("WHAT", args_.traced, "An aggregate, or the traceId of an answer; with its system before it where several are served")
+    c.add_option("WHAT", args_.traced,
+                 "An aggregate, or the traceId of a response; add the system prefix if the node serves several systems")
         ->required()
         ->type_name("CONTEXT/NUMBER|TRACE_ID");
     c.add_flag("--mermaid", args_.mermaid, "A sequence diagram of an aggregate, as Mermaid text");
     c.footer(
-        "Examples:\n  crema trace order/11\n  crema trace {system}/order/11    of a node that serves every system\n"
-        "  crema trace 4bf92f3577b34da6a3ce929d0e0e4736    also of a request that was refused\n"
-        "  crema trace order/11 --mermaid > order-11.mmd\n  crema trace order/11 --json | jq .steps[0]");
+        "Examples:\n"
+        "  crema trace order/11\n"
+        "  crema trace {system}/order/11    on a node that serves every system\n"
+        "  crema trace 4bf92f3577b34da6a3ce929d0e0e4736    also works for a rejected request\n"
+        "  crema trace order/11 --mermaid > order-11.mmd\n"
+        "  crema trace order/11 --json | jq .steps[0]");
   }
 
   void add_verify() {
     auto& c = add_command(app_, "verify", "Check a data directory: format, checksums, state against journal", [this] {
       return does_.verify({args_.system, settings(), args_.rebuild_views, args_.json, args_.repair, args_.yes});
     });
-    c.add_flag("--rebuild-views", args_.rebuild_views, "Also build every view anew from the journal and compare it");
-    auto* const repair = c.add_flag("--repair", args_.repair, "Say what a damaged log would lose if it were cut at the damage");
-    c.add_flag("--yes", args_.yes, "And cut it; what is lost is put aside, into log.lost")->needs(repair);
-    c.add_flag("--json", args_.json, "Print JSON, for programs");
+    c.add_flag("--rebuild-views", args_.rebuild_views, "Also rebuild every view from the journal and compare it");
+    auto* const repair = c.add_flag("--repair", args_.repair, "Report the data loss from truncating a damaged log");
+    c.add_flag("--yes", args_.yes, "Truncate the log; the removed part is saved in log.lost")->needs(repair);
+    c.add_flag("--json", args_.json, "Print JSON");
     take_system(c, "--system");
     take_settings(c);
     c.footer(
-        "The node must not be running on it. The data file's pages are looked at first: where they are damaged, the report lists\n"
-        "them and nothing else. Otherwise the journal is read once, and all that is derived is compared with it.\n"
-        "Exit code 1: something is at fault, and the report says where and what mends it.\n"
-        "Examples:\n  crema verify --data ./data\n  crema verify --rebuild-views\n  crema verify --repair --data ./data               then "
-        "--yes, or a backup\n  crema verify --json | jq .faults");
+        "Stop the node first. The data file's pages are checked first: if they are damaged, the report lists\n"
+        "them and nothing else. Otherwise the journal is read once, and all derived data is compared with it.\n"
+        "Exit code 1: problems were found; the report says where, and how to repair them.\n"
+        "Examples:\n"
+        "  crema verify --data ./data\n"
+        "  crema verify --rebuild-views\n"
+        "  crema verify --repair --data ./data               then --yes, or a backup\n"
+        "  crema verify --json | jq .faults");
   }
 
   void add_backup() {
-    auto& b = add_remote(app_, "backup", "Copy a running node's data, hot and consistent",
+    auto& b = add_remote(app_, "backup", "Take a consistent online backup of a running node",
                          [this] { return backup(node(), args_.directory, args_.incremental); });
     b.add_option("DIR", args_.directory, "A directory on the node's machine: new or empty, or that of an earlier backup")->required();
-    b.add_flag("--incremental", args_.incremental, "Bring the backup that is in DIR up to date: only what came since is read and written");
+    b.add_flag("--incremental", args_.incremental, "Update the backup in DIR with the changes since it was taken");
     b.footer(
-        "An incremental backup needs what was written since the one before: data.logKeptBytes says how much of that the node keeps.\n"
-        "Whatever ends it, the backup is whole, as of an earlier moment or a later one.\n"
-        "Examples:\n  crema backup /var/backups/crema-1\n  crema backup /var/backups/crema-1 --incremental");
+        "An incremental backup needs the log since the previous backup; data.logKeptBytes sets how much log the node retains.\n"
+        "If the update is interrupted, the backup stays consistent, as of an earlier or a later point in time.\n"
+        "Examples:\n"
+        "  crema backup /var/backups/crema-1\n"
+        "  crema backup /var/backups/crema-1 --incremental");
 
-    auto& r = add_command(app_, "restore", "Make a data directory from a backup", [this] { return does_.restore(restoring()); });
+    auto& r = add_command(app_, "restore", "Create a data directory from a backup", [this] { return does_.restore(restoring()); });
     r.add_option("DIR", args_.directory, "The backup")->required();
     r.add_option("--to", args_.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
-    r.add_flag("--dry-run", args_.dry_run, "Say what would be restored, and write nothing");
+    r.add_flag("--dry-run", args_.dry_run, "Report what would be restored, and write nothing");
     r.add_flag("--replay", args_.replay, "Derive all rows from the journal again, instead of copying them");
-    r.add_option("--forget", args_.forget, "Leave out what is personal of somebody: phoneNumber=01012345678, or customer/1")
+    r.add_option("--forget", args_.forget, "Erase one person's personal data: phoneNumber=01012345678, or customer/1")
         ->type_name("WHOM")
         ->allow_extra_args(false);
-    r.add_option("--shards", args_.shards, "In how many shards the data are to be, for a cluster (cluster.shards); by default as before")
+    r.add_option("--shards", args_.shards, "Number of shards to restore into (cluster.shards); default: unchanged")
         ->check(CLI::Range(1, 64));
     take_system(r, "--system");
     take_settings(r);
     r.footer(
-        "A whole backup is copied, and every checksum is checked. --to, --forget and other --shards replay its journal.\n"
-        "A time keeps all up to the last record that is not later. Where the clock was set back, it may have come more than\n"
-        "once: then the offsets to choose from are told. An offset or a time that is not in the journal is refused, with the\n"
-        "range that is. Of a damaged backup, only the journal has to be readable up to --to: all else is made anew.\n"
-        "Phone numbers get one spelling, by the shop.country that the data were served with, unless you set another.\n"
-        "Examples:\n  crema restore /var/backups/crema-1 --data ./data-restored\n"
+        "A full backup is copied, and every checksum is checked. --to, --forget and other --shards replay its journal.\n"
+        "With a time, the restore ends at the last record up to that time. If the clock was set back, a time can occur more than\n"
+        "once: then the matching offsets are listed. An offset or a time that is not in the journal is refused, with the\n"
+        "valid range. In a damaged backup, only the journal has to be readable up to --to: the rest is rebuilt.\n"
+        "Phone numbers are normalized for the shop.country that the data was served with, unless you set another.\n"
+        "Examples:\n"
+        "  crema restore /var/backups/crema-1 --data ./data-restored\n"
         "  crema restore /var/backups/crema-1 --data ./yesterday --to 2021-02-25T04:28:24Z\n"
         "  crema restore /var/backups/crema-1 --data ./before --to 4711\n"
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
         "  crema restore ./data --data ./data-new --forget phoneNumber=01012345678\n"
-        "  crema restore ./data --data ./data-3 --shards 3            what one node had, for a cluster of several leaders");
+        "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards");
   }
 
   void add_dead_letters() {
-    auto& group = add_group("deadletters", "List, replay and drop the messages that nobody could handle");
-    add_remote(group, "list", "Them and why", [this] {
+    auto& group = add_group("deadletters", "List, replay and drop dead letters (messages that could not be handled)");
+    add_remote(group, "list", "List the dead letters and their errors", [this] {
       return node().list("/actuator/deadletters", "deadLetters",
                          {"id", "shard", "at", "context", "aggregate", "kind", "message", "state", "attempts", "error", "reason"},
                          "There are no dead letters.");
     });
     for (const bool replay : {true, false}) {
-      auto& c = add_remote(group, replay ? "replay" : "drop", replay ? "Send one again" : "Give one up for good",
+      auto& c = add_remote(group, replay ? "replay" : "drop", replay ? "Replay a dead letter" : "Discard a dead letter permanently",
                            [this, replay] { return resolve_dead_letter(node(), args_.dead_letter, args_.shard, replay); });
-      c.add_option("ID", args_.dead_letter, "Its number in the list")->required();
-      c.add_option("--shard", args_.shard, "Its shard in the list, where there are several");
+      c.add_option("ID", args_.dead_letter, "Number of the dead letter")->required();
+      c.add_option("--shard", args_.shard, "Shard of the dead letter, if there are several shards");
     }
     group.footer("Examples:\n  crema deadletters list\n  crema deadletters replay 3\n  crema deadletters replay 3 --shard 1");
   }
 
   void add_faults() {
-    auto& group = add_group("fault", "Break a running node on purpose, look at what struck, and heal it");
+    auto& group = add_group("fault", "Inject, list and clear faults on a running node");
     auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault, args_.shard); });
     auto& f = args_.fault;
     a.add_option("TARGET", f.target,
@@ -611,44 +635,45 @@ class command_line {
         ->required();
     a.add_option("--kind", f.kind, "crash, throw, slow, hang, drop, delay, repeat, reorder, full, stall, fail, torn, jump, kill, zombie")
         ->required();
-    a.add_option("--rate", f.rate, "Share of the occasions on which it strikes, 0.1 for each tenth; left out: each");
-    a.add_option("--count", f.count, "How often it strikes at the most");
-    a.add_option("--for", f.lasts, "How long it lasts: 500ms, 30s, 2m; left out: until it is removed");
-    a.add_option("--delay", f.delay, "slow, delay, reorder: how long, in ms: 400-620");
-    a.add_option("--by", f.by, "jump: how far the wall clock is off: 1h, --by=-90s");
-    a.add_option("--seed", f.seed, "The same seed strikes in the same places");
-    a.add_option("--note", f.note, "For people who look at the list");
-    a.add_option("--shard", args_.shard, "Strike only this shard, of several; left out: all");
+    a.add_option("--rate", f.rate, "Probability that the fault fires, such as 0.1; default: always");
+    a.add_option("--count", f.count, "Maximum number of times that the fault fires");
+    a.add_option("--for", f.lasts, "Duration: 500ms, 30s, 2m; default: until the fault is removed");
+    a.add_option("--delay", f.delay, "slow, delay, reorder: the delay in ms: 400-620");
+    a.add_option("--by", f.by, "jump: the offset of the wall clock: 1h, --by=-90s");
+    a.add_option("--seed", f.seed, "Random seed, for repeatable faults");
+    a.add_option("--note", f.note, "A note to show in the list of faults");
+    a.add_option("--shard", args_.shard, "Affect only this shard; default: all shards");
     a.footer(
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
         "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
         "  crema fault add drink/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
         "  crema fault add stripe/responses --kind drop --count 1\n  crema fault add node --kind kill");
-    add_remote(group, "list", "Them, and how often each struck", [this] {
+    add_remote(group, "list", "List the faults and how often each fired", [this] {
       return node().list("/actuator/faults", "faults",
                          {"id", "shard", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs",
                           "byMs", "seed", "note"},
                          "There are no faults.");
     });
-    auto& c = add_remote(group, "clear", "Remove one, or all", [this] { return clear_faults(node(), args_.fault_id, args_.shard); });
-    c.add_option("ID", args_.fault_id, "Its number in the list; left out: all");
-    c.add_option("--shard", args_.shard, "Only in this shard; left out: in all");
+    auto& c =
+        add_remote(group, "clear", "Remove one fault or all faults", [this] { return clear_faults(node(), args_.fault_id, args_.shard); });
+    c.add_option("ID", args_.fault_id, "Number of the fault; default: all faults");
+    c.add_option("--shard", args_.shard, "Only in this shard; default: all shards");
     group.footer(
         "The node must run with faults.enabled and http.managementToken; give the token with --token or CREMA_TOKEN.\n"
         "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
   }
 
   void add_config() {
-    auto& group = add_group("config", "Look at settings");
-    auto& c = add_command(group, "explain", "Print every setting: meaning, default, bounds, value and where it came from", [this] {
+    auto& group = add_group("config", "Inspect settings");
+    auto& c = add_command(group, "explain", "Print every setting: meaning, default, bounds, value and source", [this] {
       const auto v = settings();
       out_ << (args_.json ? dump_json(config::explain_json(v), 2) + '\n' : config::explain_text(v));
       return ok;
     });
     take_system_or_all(c);
     take_settings(c);
-    c.add_option("--listen", args_.listen, "The address of the front door (http.listen)")->type_name("HOST:PORT");
-    c.add_flag("--json", args_.json, "Print JSON, for programs");
+    c.add_option("--listen", args_.listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
+    c.add_flag("--json", args_.json, "Print JSON");
     c.footer("Examples:\n  crema config explain --config settings.json\n  crema config explain | grep -A3 bulkhead.openMs");
   }
 

@@ -178,14 +178,14 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
   auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
     if (std::exchange(status_of_body, status) != status) body.clear();
     if (status < 300 && on_piece) return on_piece(piece);
-    if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The answer of " + url_ + " is too long");
+    if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The response from " + url_ + " is too long");
     body += piece.substr(0, body_bytes_max - body.size());
   });
   if (!a.connected && a.status == 0)
     throw unreachable(with_program_name("No crema answers at ") + url_ + " (" + a.trouble +
                       with_program_name("). Start one with: crema serve"));
   if (!a.trouble.empty())
-    throw unreachable("The connection to " + url_ + " ended before the answer did (" + a.trouble + ")" +
+    throw unreachable("The connection to " + url_ + " closed before the response was complete (" + a.trouble + ")" +
                       (changes && a.sent ? ". The command may have been carried out: check that before you repeat it." : ""));
   if (a.status == status_of_body) a.body = std::move(body);
   return a;
@@ -205,7 +205,7 @@ json remote::fetch(const std::string& target) const {
   const auto a = send(request("GET", target));
   if (a.status != 200) fail(a);
   auto document = json_or_discarded(a.body);
-  if (document.is_discarded()) throw command_failed(url_ + " answered something else than JSON; is it a crema?");
+  if (document.is_discarded()) throw command_failed(url_ + " did not respond with JSON; is it a Crema node?");
   return document;
 }
 
@@ -252,7 +252,7 @@ int print_events(const remote& node, const event_options& o) {
     printer.take("\n");
   } catch (const unreachable& e) {
     if (printer.next().empty()) throw;
-    throw unreachable(std::string(e.what()) + ". Go on with --from " + printer.next());
+    throw unreachable(std::string(e.what()) + ". Continue with --from " + printer.next());
   }
   return 0;
 }
@@ -263,7 +263,7 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
   const auto added = json_or_discarded(a.body);
   const auto id = added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
   const auto clear = with_program_name("crema fault clear ") + id + (shard ? " --shard " + std::to_string(*shard) : "");
-  const auto done = "Fault " + id + " is on: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
+  const auto done = "Fault " + id + " is active: " + one_line(o.kind) + " at " + one_line(o.target) + ". Remove it with: " + clear;
   node.out << (node.prints_json ? a.body : done) << '\n';
   node.require_all_shards();
   return 0;

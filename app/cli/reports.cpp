@@ -109,8 +109,8 @@ std::string reason_of(const json& item, const std::string& receiver) {
   if (state == "context stopped") return context + with_program_name(" is stopped; start it: crema context start ") + context;
   if (state == "paused") return context + with_program_name(" is paused after a restore; see: crema calls resume --help");
   if (state == "circuit open") return "the circuit of " + context + " is open";
-  if (state == "behind another") return "behind an older one to the same receiver";
-  if (state == "asker under way") return "waits for its asker, who is under way";
+  if (state == "behind another") return "queued behind an older message to the same receiver";
+  if (state == "asker under way") return "waits for its caller, which is still in progress";
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }
@@ -118,13 +118,13 @@ std::string reason_of(const json& item, const std::string& receiver) {
 // About the first, which is the worst.
 std::string advice_on_waiting(const json& item, const char* traced) {
   const auto state = text_at(item, "state");
-  if (state == "not due") return "Nothing to do: timers fire by themselves.";
+  if (state == "not due") return "Nothing to do: timers fire automatically.";
   std::string words;
   if (state == "failing")
-    words = "Remove the cause, and the next try succeeds. ";
+    words = "Fix the cause, and the next attempt succeeds. ";
   else if (state != "context stopped" && state != "paused")
-    words = "Look again in a minute: what is still here then is stuck. ";
-  return words + with_program_name("What led to the first: crema trace ") + text_at(item, traced);
+    words = "Check again in a minute: entries that remain are stuck. ";
+  return words + with_program_name("Trace the first entry: crema trace ") + text_at(item, traced);
 }
 
 std::string words_of_hold(const json& item) {
@@ -228,9 +228,10 @@ std::string advice_on_books(const json& books) {
     for (const auto& b : books)
       for (const auto& d : array_at(b, "differences"))
         if (text_at(d, "status") == status) {
-          const auto trace = with_program_name("What led to the first: crema trace ") + text_at(d, "of");
-          return status == "broken" ? trace + with_program_name(". What waits: crema outbox")
-                                    : with_program_name("Something is under way, or was given up (crema deadletters list). ") + trace;
+          const auto trace = with_program_name("Trace the first entry: crema trace ") + text_at(d, "of");
+          return status == "broken"
+                     ? trace + with_program_name(". Waiting messages: crema outbox")
+                     : with_program_name("Work is in progress, or a message became a dead letter (crema deadletters list). ") + trace;
         }
   return {};
 }
@@ -303,7 +304,7 @@ void print_cluster(std::ostream& out, const json& document) {
   for (const auto& member : array_at(document, "nodes")) rows.push_back(row_of(member, text_at(document, "node")));
   std::vector<std::string> columns{"node", "role", "link", "behind", "load", "disk free", "version", "up", "address"};
   if (document.contains("shards")) columns.insert(columns.begin() + 2, "shards");
-  print_table(out, rows, columns, "It knows of no node yet.");
+  print_table(out, rows, columns, "No nodes are known yet.");
 }
 
 }  // namespace
@@ -330,7 +331,7 @@ int show_health(const remote& node, bool live) {
 
 int show_supervisors(const remote& node, bool all) {
   return node.print(node.fetch("/actuator/supervisors"), [&](const json& tree) {
-    node.out << text_at(tree, "name") << "  " << text_at(tree, "strategy") << ", gives up beyond " << number_at(tree, "intensity")
+    node.out << text_at(tree, "name") << "  " << text_at(tree, "strategy") << ", escalates after more than " << number_at(tree, "intensity")
              << " restarts in " << number_at(tree, "periodMs") << " ms";
     if (const auto n = number_at(tree, "restartsInPeriod"); n > 0) node.out << "; lately " << n;
     node.out << '\n';
@@ -339,12 +340,12 @@ int show_supervisors(const remote& node, bool all) {
 }
 
 int show_holds(const remote& node, const std::string& context) {
-  const auto nothing = with_program_name("No step is pending. Messages that wait: crema outbox");
+  const auto nothing = with_program_name("No step is pending. Waiting messages: crema outbox");
   return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()}, context);
 }
 
 int show_outbox(const remote& node, const std::string& context) {
-  const auto nothing = with_program_name("No message waits. Those that nobody could handle: crema deadletters list");
+  const auto nothing = with_program_name("No messages are waiting. Failed messages: crema deadletters list");
   return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing.c_str()}, context);
 }
 

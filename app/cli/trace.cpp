@@ -318,7 +318,7 @@ std::string drawn_tree(const json& tree, const terminal& t) {
   (void)parse_iso_text(text_in(tree, "startedAt"), started);
   std::string out;
   for (const auto& root : steps_of(tree)) out += (out.empty() ? "" : "\n") + drawn_conversation(root, started, t);
-  if (!tree.value("complete", true)) out += "\nA limit was met: older conversations or late messages are missing.\n";
+  if (!tree.value("complete", true)) out += "\nThe trace is truncated: older conversations or late messages are missing.\n";
   return out;
 }
 

@@ -32,11 +32,11 @@ outbound::request json_request(const std::string& url, const std::shared_ptr<con
 }  // namespace
 
 issuer_connection::issuer_connection(const std::string& issuer)
-    : trusted_(trust_for("security.issuer", issuer, ", as people sign in there: on the way, others could be them.")) {}
+    : trusted_(trust_for("security.issuer", issuer, ", because users sign in there and could otherwise be impersonated.")) {}
 
 http::issuer_link issuer_connection::link() {
   return [this](http::issuer_request r, std::function<void(const http::issuer_answer&)> done) {
-    if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is no https:// URL", {}});
+    if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is not an https:// URL", {}});
     auto out = json_request(r.url, trusted_);
     if (!r.form.empty()) out.method = "POST";
     if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
@@ -49,20 +49,20 @@ http::issuer_link issuer_connection::link() {
 issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
     : url_(std::move(url)),
       file_(std::move(file)),
-      trusted_(trust_for("security.keysUrl", url_, ": on the way, others could exchange the keys.")) {
+      trusted_(trust_for("security.keysUrl", url_, ": otherwise an attacker could replace the keys in transit.")) {
   storage::make_private_directories(file_.parent_path());
   bool changed = false;
   const auto why = fetch(changed);
   if (why.empty()) return;
-  if (!std::filesystem::exists(file_)) throw std::runtime_error("security.keysUrl: no keys come from " + url_ + " (" + why + ").");
-  telemetry::log(telemetry::level::warn, "the issuer of tokens does not answer; the keys of last time stay", {{"url", url_}, {"why", why}});
+  if (!std::filesystem::exists(file_)) throw std::runtime_error("security.keysUrl: cannot fetch keys from " + url_ + " (" + why + ").");
+  telemetry::log(telemetry::level::warn, "the token issuer does not respond; using the cached keys", {{"url", url_}, {"why", why}});
 }
 
 std::string issuer_keys::fetch(bool& changed) const {
   const auto got = outbound::send_and_wait(json_request(url_, trusted_));
   if (!got.trouble.empty()) return got.trouble;
   if (got.status != 200) return "status " + std::to_string(got.status);
-  if (!identity::has_keys(got.body)) return "the answer has no public key for signatures";
+  if (!identity::has_keys(got.body)) return "the response has no public signing key";
   std::ifstream in(file_, std::ios::binary);
   changed = std::string{std::istreambuf_iterator<char>(in), {}} != got.body;
   if (changed) storage::replace_file(file_, got.body);
@@ -78,10 +78,10 @@ std::jthread issuer_keys::keep_fresh(std::chrono::seconds every, std::function<v
       try {
         const auto why = fetch(changed);
         if (!why.empty())
-          telemetry::log(telemetry::level::warn, "no new keys for tokens; the old ones stay", {{"url", url_}, {"why", why}});
+          telemetry::log(telemetry::level::warn, "cannot refresh the token keys; keeping the old keys", {{"url", url_}, {"why", why}});
         if (changed) on_change();
       } catch (const std::exception& e) {
-        telemetry::log(telemetry::level::error, "the keys for tokens cannot be kept; the old ones stay", {{"why", e.what()}});
+        telemetry::log(telemetry::level::error, "cannot store the token keys; keeping the old keys", {{"why", e.what()}});
       }
     }
   });

@@ -86,8 +86,8 @@ text_formats formats_to_restore(const system_declaration& system, const config::
   auto as_set = config::formats_of(system, v.get_text("shop.country"));
   if (as_set.country.empty() || v.origin("shop.country") != "default") return as_set;
   if (const auto noted = storage::country_of(*from.read())) return config::formats_of(system, *noted);
-  std::cerr << "These data name no country, so each spelling of a phone number counts by itself. To make them one: --set shop.country=KR, "
-               "or yours.\n";
+  std::cerr << "This data has no country, so different spellings of a phone number stay separate. To normalize them, set your country, "
+               "such as --set shop.country=KR.\n";
   return {};
 }
 
@@ -128,7 +128,7 @@ void begin_history_in(storage::store& data, const system_declaration& system) {
   const auto tx = data.write();
   storage::begin_history(*tx, process::random_number());
   tx->commit();
-  std::cerr << "The events have a new history, as offsets and numbers may be given out again.\n";
+  std::cerr << "The events have a new history, as offsets and numbers may be reused.\n";
 }
 
 // False: the log is damaged, and stays so. Nothing is lost before it was said what.
@@ -141,7 +141,7 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
   std::cerr << storage::to_text(*loss);
   if (!yes) {
     std::cerr << with_program_name(
-        "Nothing was changed. 'crema verify --repair --yes' cuts the log there; take a copy of the directory first.\n");
+        "Nothing was changed. 'crema verify --repair --yes' truncates the log there; take a copy of the directory first.\n");
     return false;
   }
   storage::accept_loss(*state, log, *loss, directory / "log.lost");
@@ -163,8 +163,8 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
   if (const auto replica = cluster::read_replica(cluster::replica_parts_of(directory, store_options))) {
     if (options.repair || options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
-                                   "This data is of a node of a cluster, and is not mended by itself: remove the directory, and start the "
-                                   "node. It gets a copy of the others' data.");
+                                   "This data belongs to a cluster node and cannot be repaired locally: remove the directory, and start "
+                                   "the node. It then copies the data from the other nodes.");
     check_place(all, shard, *replica);
     return say(storage::verify(*replica, systems.find(options.system), on_all_cores()));
   }
@@ -236,9 +236,9 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
   std::cout << (options.dry_run ? "would restore " : "restored into " + directory.string() + ": ") << storage::to_text(report);
   if (report.respelled > 0)
     std::cout << "rewritten: " << report.respelled << " spellings of phone numbers (shop.country " << system.formats.country << ")\n";
-  if (forgets.has_work()) std::cout << "forgotten: what is personal in " << forgets.aggregates() << " aggregates\n";
+  if (forgets.has_work()) std::cout << "forgotten: personal data in " << forgets.aggregates() << " aggregates\n";
   if (targets.size() > 1)
-    std::cout << with_program_name("A cluster begins with it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
+    std::cout << with_program_name("To start a cluster from it: crema serve --node n1 --cluster-listen HOST:PORT --data ")
               << directory.string() << " --set cluster.shards=" << then << '\n';
   return cli::ok;
 }
@@ -246,9 +246,9 @@ int restore(const system_catalog& systems, const cli::restore_options& options) 
 int recover(const system_catalog& systems, const config::values& settings, bool yes) {
   const auto& directory = settings.get_text("data.directory");
   if (!yes) {
-    std::cout << "This makes the node whose data is in " << directory
-              << " a cluster of one. Do so only when a majority of its cluster is lost for good:\nwhat the lost nodes had answered "
-                 "last may be missing, and they must not run again. With --yes, it is done.\n";
+    std::cout << "This turns the node whose data is in " << directory
+              << " into a single-node cluster. Do so only if a majority of its cluster is permanently lost:\nthe last acknowledged changes "
+                 "may be missing, and the lost nodes must never run again. Add --yes to proceed.\n";
     return cli::failed;
   }
   const storage::shard_set all(directory);
@@ -259,8 +259,8 @@ int recover(const system_catalog& systems, const config::values& settings, bool 
   auto store = store_options_of(settings);
   store.state.must_exist = true;
   recover_shards(systems, all_shards_in(directory), store);
-  std::cout << "The node in " << directory << " is a cluster of one now. Start it; new nodes may join it.\n"
-            << "Its events have a new history, as lost offsets and numbers are given out again.\n";
+  std::cout << "The node in " << directory << " is now a single-node cluster. Start it; new nodes may join it.\n"
+            << "Its events have a new history, because lost offsets and numbers are reused.\n";
   return cli::ok;
 }
 
@@ -269,10 +269,10 @@ int make_certificates(const std::filesystem::path& directory, const std::vector<
   const auto at = [&](const std::string& name) { return (directory / name).string(); };
   const auto own = at(names.front() + ".pem"), key = at(names.front() + "-key.pem");
   std::cout << "Made " << names.size() << (names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"
-            << "  for the HTTP door:        --set http.certificateFile=" << own << " --set http.keyFile=" << key << '\n'
+            << "  for the HTTP API:         --set http.certificateFile=" << own << " --set http.keyFile=" << key << '\n'
             << "  for a node of a cluster:  --set cluster.certificateFile=" << own << " --set cluster.keyFile=" << key
             << " --set cluster.authorityFile=" << at("authority.pem") << '\n'
-            << "Who connects has to trust " << at("authority.pem") << ". Keep " << at("authority-key.pem") << " to yourself.\n";
+            << "Clients must trust " << at("authority.pem") << ". Keep " << at("authority-key.pem") << " secret.\n";
   return cli::ok;
 }
 
@@ -283,7 +283,7 @@ int verify_audit(const std::filesystem::path& file, const std::string& noted) {
     return cli::failed;
   }
   if (!noted.empty() && !report.found) {
-    std::cout << file.string() << " was exchanged: no line in it has the digest " << noted << ".\n";
+    std::cout << file.string() << " was replaced: no line in it has the digest " << noted << ".\n";
     return cli::failed;
   }
   std::cout << report.lines << " lines, each follows from the one before it. Note this digest elsewhere, for --noted next time:\n"

@@ -64,18 +64,17 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   o.log.new_log_id = process::random_number();
   o.filter_learnt = [](const std::string& why) {
     if (why.empty())
-      telemetry::log(telemetry::level::debug, "all index keys are in the filter");
+      telemetry::log(telemetry::level::debug, "the Bloom filter has loaded all index keys");
     else
       telemetry::log(telemetry::level::warn,
-                     "not all index keys could be read into the filter; what is new is looked for in the index, which takes longer",
+                     "cannot load all index keys into the Bloom filter; lookups of new keys use the index, which is slower",
                      {{"reason", why}});
   };
   o.log.on_no_room = [](const std::string& why) {
-    telemetry::log(telemetry::level::error, "the data file has no room for what is in memory; it is in the log", {{"reason", why}});
+    telemetry::log(telemetry::level::error, "no space to flush to the data file; the changes remain in the log", {{"reason", why}});
   };
   o.log.on_failure = [system](const std::string& why) {
-    telemetry::log(telemetry::level::error, "the data file could not be written; the node stops and recovers from what is on disk",
-                   {{"reason", why}});
+    telemetry::log(telemetry::level::error, "the data file could not be written; the node stops and recovers from disk", {{"reason", why}});
     end_process(system, why);
   };
   return o;
@@ -107,7 +106,7 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
   // Its shards were copied one after the other. Each would drop the next messages of one that was copied before it, as duplicates.
   if (std::filesystem::exists(directory / storage::manifest_file_name))
     throw config::config_error(directory.string() +
-                               with_program_name(" is a backup of several shards; make a data directory of it with 'crema restore ") +
+                               with_program_name(" is a backup of several shards; create a data directory from it with 'crema restore ") +
                                directory.string() + " --data NEW'");
   const bool has_more = storage::shards_in(directory) > (shards > 1 ? shards : 0);
   if (has_more || (shards > 1 && std::filesystem::exists(directory / storage::data_file_name)))
@@ -155,7 +154,7 @@ system_declaration system_of(const config::values& v, system_declaration system,
   system.formats = config::formats_of(system, v.get_text("shop.country"));
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
-  if (!scope.empty()) throw config::config_error("security.permissionsFile is set, and is of one system: name it instead of --all");
+  if (!scope.empty()) throw config::config_error("security.permissionsFile is set, but applies to one system: name it instead of --all");
   std::ifstream in(file, std::ios::binary);
   if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read");
   try {
@@ -217,10 +216,10 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
 void check_before_serving(served_system& s, const process::signals& signals) {
   if (!s.store) return;
   if (const auto doubt = s.store->doubt(); !doubt.empty())
-    std::cerr << program_name() << ": " << doubt << "; all of it is checked before '" << s.system.name << "' is served" << std::endl;
+    std::cerr << program_name() << ": " << doubt << "; all data is verified before '" << s.system.name << "' is served" << std::endl;
   const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
     if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
-      throw storage::storage_error(storage::storage_errc::stopped, "stopped before all was checked; start it again");
+      throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
     storage::progress_to_stderr(what, per_mille);
   };
   storage::check_whole(*s.store, s.system, {progress, process::available_cores()});

@@ -177,7 +177,7 @@ class transfer {
     if (result != CURLE_OK) {
       a.trouble = trouble_of(result);
       a.error = error_word(result);
-      if (sent_ && is_failure_to_connect(result)) a.trouble = "it was sent and got no answer, and a second connection failed: " + a.trouble;
+      if (sent_ && is_failure_to_connect(result)) a.trouble = "the request got no response, and a second connection failed: " + a.trouble;
     }
     if (const auto wait_s = info<curl_off_t>(CURLINFO_RETRY_AFTER); wait_s > 0) a.retry_after = std::chrono::seconds(wait_s);
     a.body = std::move(body_);
@@ -263,10 +263,10 @@ class transfer {
   unsigned status() const { return header_done_ || request_.mail ? static_cast<unsigned>(info<long>(CURLINFO_RESPONSE_CODE)) : 0; }
 
   std::string trouble_of(CURLcode result) const {
-    if (too_long_) return "the answer is too long";
+    if (too_long_) return "the response is too long";
     std::string why = error_[0] != '\0' ? error_ : curl_easy_strerror(result);
     switch (result) {
-      case CURLE_OPERATION_TIMEDOUT: return "no answer in time, while " + doing();
+      case CURLE_OPERATION_TIMEDOUT: return "timed out while " + doing();
       case CURLE_PEER_FAILED_VERIFICATION: {
         const auto verdict = info<long>(CURLINFO_SSL_VERIFYRESULT);
         const std::string failed = "certificate verify failed: ", of_curl = "SSL: ";
@@ -282,10 +282,10 @@ class transfer {
   }
 
   std::string doing() const {
-    if (happened(CURLINFO_STARTTRANSFER_TIME_T)) return "reading the answer";
-    if (sent_ || happened(CURLINFO_PRETRANSFER_TIME_T)) return "waiting for the answer";
-    if (tls_begun_) return "shaking hands for TLS";
-    return happened(CURLINFO_NAMELOOKUP_TIME_T) ? "connecting" : "looking up the name";
+    if (happened(CURLINFO_STARTTRANSFER_TIME_T)) return "reading the response";
+    if (sent_ || happened(CURLINFO_PRETRANSFER_TIME_T)) return "waiting for the response";
+    if (tls_begun_) return "performing the TLS handshake";
+    return happened(CURLINFO_NAMELOOKUP_TIME_T) ? "connecting" : "resolving the host name";
   }
 
   // Nothing may be thrown through libcurl. False: it threw.
@@ -385,7 +385,7 @@ answer send_and_wait(request r, piece_taker on_piece) {
 }
 
 void check_url(const std::string& setting, const std::string& url, const std::string& scheme) {
-  const auto no_url = "is not a URL; it looks like " + scheme + "s://host:port/path";
+  const auto no_url = "is not a URL; the format is " + scheme + "s://host:port/path";
   const auto refuse = [&](const std::string& why) { throw std::invalid_argument(setting + " " + why); };
   if (url.find("://") == std::string::npos) refuse(no_url);
   if (!url.starts_with(scheme + "://") && !url.starts_with(scheme + "s://"))
@@ -394,7 +394,7 @@ void check_url(const std::string& setting, const std::string& url, const std::st
   if (host_at == url.size() || url[host_at] == '/' || url[host_at] == ':') refuse("names no host");
   url_parts parts;
   if (!parts.read(url)) refuse(no_url);
-  if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) refuse("must hold no user and no password");
+  if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) refuse("must not contain a user name or password");
 }
 
 bool is_loopback(const std::string& url) {
@@ -422,7 +422,7 @@ class client::loop {
     if (r.is_counted) {
       if (exchanges_.fetch_add(1) >= exchanges_max) {
         --exchanges_;
-        return done({0, "too much is on its way already"});
+        return done({0, "too many requests are in flight"});
       }
       done = [this, tell = std::move(done)](answer a) {
         --exchanges_;

@@ -176,7 +176,7 @@ void webhook_sink::deliver(outgoing_notification n, std::function<void(delivery_
   for (auto& line : signer_.lines(n.id, std::chrono::floor<std::chrono::seconds>(now), r.body)) r.headers.push_back(std::move(line));
   if (n.trace.state) r.headers.push_back("tracestate: " + *n.trace.state);
   const auto report_of = [url = s.url](const answer& a) { return report_of_post(url, a); };
-  client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the webhook did not take a notification", report_of));
+  client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the webhook did not accept a notification", report_of));
 }
 
 smtp_sink::smtp_sink(std::shared_ptr<client> by, smtp_settings s, std::shared_ptr<notification_sink> without_address)
@@ -193,7 +193,7 @@ void smtp_sink::deliver(outgoing_notification n, std::function<void(delivery_rep
   request r{.url = s.url, .body = mail_of(n, s.from), .trusted = trust_->present(), .connect_limit = s.timeout, .time_limit = s.timeout};
   r.past_proxies = true;
   r.mail = {s.from, n.email, s.user, s.password, !is_loopback(s.url) || !s.ca_file.empty()};
-  client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the mail server did not take a notification", report_of_mail));
+  client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the mail server did not accept a notification", report_of_mail));
 }
 
 }  // namespace crema::outbound

@@ -216,9 +216,9 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
         trust_(by.trust_of("trace.otlp.caFile", s.ca_file)),
         sources_(std::move(sources)),
         random_(s.seed),
-        exported_(m.make_counter("crema_spans_exported_total", "Spans that the collector took")),
-        dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not get")),
-        failed_posts_(m.make_counter("crema_span_posts_failed_total", "POSTs of spans that the collector did not take")) {
+        exported_(m.make_counter("crema_spans_exported_total", "Spans that the collector accepted")),
+        dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not receive")),
+        failed_posts_(m.make_counter("crema_span_posts_failed_total", "POSTs of spans that the collector did not accept")) {
     check_url("trace.otlp.url", s.url);
   }
 

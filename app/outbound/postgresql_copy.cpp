@@ -59,7 +59,7 @@ connection_ptr begin_beside(const std::string& url, const std::string& password,
   auto begun = beginning.get_future();
   std::thread(std::move(beginning)).detach();
   while (begun.wait_for(std::chrono::milliseconds(look_for_stop_every_ms)) != std::future_status::ready)
-    if (stop.stop_requested()) throw copy_failed("the server's name is not found yet");
+    if (stop.stop_requested()) throw copy_failed("the server's host name is not resolved yet");
   return begun.get();
 }
 

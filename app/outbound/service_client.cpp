@@ -84,7 +84,7 @@ exchange_report report_of(answer a, std::string method, std::string url) {
   if (a.status != 0 && report.trouble.empty())
     report.response = http_response{a.status, std::move(a.headers), std::move(a.body)};
   else if (report.trouble.empty())
-    report.trouble = "there was no answer";
+    report.trouble = "there was no response";
   return report;
 }
 
@@ -184,7 +184,7 @@ void service_client::send(const context_declaration& service, const http_request
   auto with = credentials_of(e);
   if (!with->missing_for_calls.empty()) return done({.trouble = with->missing_for_calls, .may_have_left = false, .is_misconfigured = true});
   const auto refuse = [&](const std::string& why) { done({.trouble = "the request was not sent: " + why, .may_have_left = false}); };
-  if (time_limit.count() <= 0) return refuse("its time is over");
+  if (time_limit.count() <= 0) return refuse("its deadline has passed");
   if (!is_token(wanted.method) || !is_target(wanted.target)) return refuse("its method or its target is not valid");
 
   request r{.method = wanted.method, .url = e.settings.url + wanted.target, .secret_headers = with->header_lines, .body = wanted.body};

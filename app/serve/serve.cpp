@@ -100,8 +100,8 @@ void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t to_se
   const auto wanted = s.http.connections_max + (s.kafka.listen.empty() ? 0 : s.kafka.connections_max) + to_services + others;
   if (allowed >= wanted) return;
   telemetry::log(level::warn,
-                 "fewer descriptors than http.connectionsMax needs, with bulkhead.maxConcurrent of external services: connections beyond "
-                 "wait to be accepted; raise the limit (ulimit -n, LimitNOFILE) or lower the settings",
+                 "the file descriptor limit is too low for http.connectionsMax plus the bulkhead.maxConcurrent of external services: "
+                 "excess connections wait to be accepted; raise the limit (ulimit -n, LimitNOFILE) or lower the settings",
                  {{"allowed", std::to_string(allowed)}, {"wanted", std::to_string(wanted)}});
 }
 
@@ -151,7 +151,7 @@ void sample_metrics(served_systems& systems, const commands::shared_parts& share
   const auto readings = shared.metrics.read();
   for (auto& s : systems.all) s.history.add(readings, s.runs->door().next_offset(), process, now);
 } catch (const std::exception& e) {  // then nothing is known of this moment
-  telemetry::log(level::warn, "the figures of the last seconds could not be read", {{"reason", e.what()}});
+  telemetry::log(level::warn, "cannot sample the metrics", {{"reason", e.what()}});
 }
 
 // Takes a first point at once. The thread ends with what is returned, which the systems outlive.
@@ -190,28 +190,29 @@ void reload(const cli::serve_options& options, http::server& server, served_syst
   if (client != nullptr) {
     const auto kept = client->reload_trusts();
     for (const auto& why : kept)
-      telemetry::log(level::error, "not reloaded: the CA certificates in force stay; mend the file and send SIGHUP again",
+      telemetry::log(level::error, "not reloaded: keeping the current CA certificates; fix the file and send SIGHUP again",
                      {{"reason", why}});
     if (kept.empty()) telemetry::log(level::info, "reloaded the CA certificates");
   }
-  try_to_reload("not reloaded: the secrets of external services in force stay", [&] {
+  try_to_reload("not reloaded: keeping the current secrets of external services", [&] {
     for (auto& s : systems.all)
       for (const auto& why : s.services->reload())
-        telemetry::log(level::error, "not reloaded: what an external service had before stays; mend the file and send SIGHUP again",
+        telemetry::log(level::error,
+                       "not reloaded: an external service keeps its current configuration; fix the file and send SIGHUP again",
                        {{"reason", why}});
   });
-  try_to_reload("not reloaded: the nodes' certificates in force stay; mend them and send SIGHUP again", [&] {
+  try_to_reload("not reloaded: keeping the current peer certificates; fix them and send SIGHUP again", [&] {
     for (auto& s : systems.all) s.runs->reload_certificates();
   });
-  try_to_reload("not reloaded: what was in force at the door stays; mend it and send SIGHUP again", [&] {
+  try_to_reload("not reloaded: keeping the current credentials of the HTTP API; fix the file and send SIGHUP again", [&] {
     server.reload_files();
-    telemetry::log(level::info, "reloaded what the door needs: certificates, keys for tokens, and machines");
+    telemetry::log(level::info, "reloaded the credentials of the HTTP API: certificates, token keys and machines");
   });
-  try_to_reload("not reloaded: the settings in force stay", [&] {
+  try_to_reload("not reloaded: keeping the current settings", [&] {
     const auto settings = options.read_again();
     const auto& token = settings.get_text("http.managementToken");
     if (token.empty() && !options.settings.get_text("http.managementToken").empty())
-      throw config::config_error(with_program_name("http.managementToken is gone; to manage without a token, start crema anew"));
+      throw config::config_error(with_program_name("http.managementToken was removed; to manage without a token, restart crema"));
     server.set_management_token(token);
     if (!token.empty()) telemetry::log(level::info, "reloaded the management token");
   });
@@ -260,7 +261,8 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
   warn_of_few_descriptors(settings, connections_to_services(systems), descriptors);
   log_missing_settings(systems);
   if (settings.http.insecure)
-    telemetry::log(level::warn, "security.insecure: any client that reaches the port may do everything; something in front must check");
+    telemetry::log(level::warn,
+                   "security.insecure: any client that reaches the port has full access; a proxy in front must control access");
   const auto& tokens = settings.http.tokens;
   const auto keys =
       tokens.keys_url.empty() ? nullptr : std::make_unique<commands::issuer_keys>(tokens.keys_url, directory / "issuer-keys.json");
@@ -285,7 +287,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
     if (for_kafka) for_kafka->start();
     const auto status = what_is_served(settings, options.system, server.port());
     std::cout << version << ' ' << status << std::endl;
-    if (for_kafka) std::cout << "Kafka's clients read its events at " << topics.kafka_address() << std::endl;
+    if (for_kafka) std::cout << "Kafka clients read its events at " << topics.kafka_address() << std::endl;
     std::jthread owner_link;
     if (const auto& s = settings.http; s.devices)
       owner_link = commands::start_printing_owner_link(*mounts.front().door, url_for_browsers(s, server.port()), s.owner_link);
@@ -296,7 +298,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
       process::tell_service_manager(process::phase::ready, status);
     }
     process::tell_service_manager(process::phase::stopping, "requests in flight finish");
-    telemetry::log(level::info, "told to stop: not ready any more");
+    telemetry::log(level::info, "shutdown requested: no longer ready");
     let_probes_notice(std::chrono::milliseconds(settings.http.drain_delay_ms), signals, server);
   }
 

@@ -34,8 +34,8 @@ struct cron_calendar::parts {
 
 cron_calendar::cron_calendar(std::string_view expression, const std::string& time_zone) {
   parts p{parse_cron(expression), {}};
-  if (!p.cron) throw std::invalid_argument("'" + std::string(expression) + "' is no cron expression");
-  if (!cctz::load_time_zone(time_zone, &p.zone)) throw std::invalid_argument("this machine knows no time zone '" + time_zone + "'");
+  if (!p.cron) throw std::invalid_argument("'" + std::string(expression) + "' is not a cron expression");
+  if (!cctz::load_time_zone(time_zone, &p.zone)) throw std::invalid_argument("unknown time zone '" + time_zone + "'");
   parts_ = std::make_shared<const parts>(std::move(p));
 }
 

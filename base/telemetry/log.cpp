@@ -260,11 +260,11 @@ void stop_logging() {
 void reopen_log_files() {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->file) return;
-  const auto line = line_of(on->console_json, "the log files are opened anew", log_fields{});
+  const auto line = line_of(on->console_json, "reopened the log files", log_fields{});
   // On the writing thread, behind what came before.
   on->queue->add_lasting(on->console, nullptr, message_of(level::info, line), [on](bool) {
     for (auto* file : {on->file.get(), on->access_file.get()})
-      if (file != nullptr && !file->reopen()) std::fprintf(stderr, "a log file could not be opened anew\n");
+      if (file != nullptr && !file->reopen()) std::fprintf(stderr, "a log file could not be reopened\n");
   });
 }
 

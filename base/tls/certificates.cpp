@@ -45,7 +45,7 @@ void require_certificates_of(ssl::context& context, const named_file& authority)
   context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert);
   boost::system::error_code e;
   context.load_verify_file(authority.path.string(), e);
-  check(e, authority, "the certificate of the authority whose certificates are believed");
+  check(e, authority, "the certificate of the trusted authority");
 }
 
 std::string name_of_peer(const SSL* connection) {
@@ -64,7 +64,7 @@ std::string read_staple(const named_file& file) {
       d2i_OCSP_RESPONSE(nullptr, &at, static_cast<long>(bytes.size())));
   if (!read || OCSP_response_status(read.get()) != OCSP_RESPONSE_STATUS_SUCCESSFUL)
     throw std::invalid_argument(file.setting + " names " + file.path.string() +
-                                ", which is no successful OCSP response in DER; openssl ocsp -respout writes one");
+                                ", which is not a successful OCSP response in DER; openssl ocsp -respout writes one");
   return bytes;
 }
 

@@ -76,17 +76,17 @@ system_declaration breakfast() {
       .at(&canceled::catalog_id);
 
   // What must agree, order by order.
-  s.book("payments", "What is ordered is paid.")
+  s.book("payments", "Every ordered item is paid for.")
       .sums(&qty::qty)
       .left("ordered", adds<ordered>, takes<order_canceled>)
       .right("paid", adds<paid>(&paid_order::qty), takes<canceled>(&paid_order::qty));
 
-  s.book("stock", "What is ordered is taken from the stock.")
+  s.book("stock", "Every ordered item is deducted from the stock.")
       .sums(&qty::qty)
       .left("ordered", adds<ordered>, takes<order_canceled>)
       .right("taken", numbered_by(&for_order::for_order), takes<stock_changed>(&stock_change::stock_change));
 
-  s.book("deliveries", "Each order that stands has its delivery.")
+  s.book("deliveries", "Each valid order has a delivery.")
       .left("orders", adds<ordered>, takes<order_canceled>)
       .right("deliveries", adds<delivery_ordered, delivery_resumed>, takes<delivery_canceled>);
 

@@ -16,7 +16,7 @@ inline constexpr std::int64_t price_max = 1'000'000'000;
 
 struct qty {
   std::int64_t qty = 0;
-  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("How many.").such_as("2")}; }
+  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("The quantity.").such_as("2")}; }
 };
 
 struct catalog_id {
@@ -26,7 +26,7 @@ struct catalog_id {
                 .must()
                 .at_least(1)
                 .alias("foodCatalogId")
-                .means("What to eat: the number in /foodCatalogs.")
+                .means("The food's number in /foodCatalogs.")
                 .such_as("1")};
   }
 };
@@ -38,7 +38,7 @@ struct customer_id {
                 .must()
                 .at_least(1)
                 .alias("customerId")
-                .means("Who ordered: the number in /customers.")
+                .means("The customer's number in /customers.")
                 .such_as("1")};
   }
 };
@@ -52,14 +52,19 @@ struct for_order {
 struct stock {
   std::int64_t stock = 0;
   static field_list fields() {
-    return {field<&stock::stock>("stock").must().at_least(0).at_most(stock_max).means("How many are left.").such_as("100")};
+    return {field<&stock::stock>("stock").must().at_least(0).at_most(stock_max).means("The quantity in stock.").such_as("100")};
   }
 };
 
 struct price {
   decimal price{};
   static field_list fields() {
-    return {field<&price::price>("price").must().at_least(0).at_most(price_max).means("What one costs, to six places.").such_as("1000")};
+    return {field<&price::price>("price")
+                .must()
+                .at_least(0)
+                .at_most(price_max)
+                .means("The unit price, with up to six decimal places.")
+                .such_as("1000")};
   }
 };
 

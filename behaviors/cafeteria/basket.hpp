@@ -14,8 +14,11 @@ struct basket_item {
   static field_list fields() {
     return {field<&basket_item::product_id>("productId").must().at_least(1).such_as("1"),
             field<&basket_item::qty>("qty").must().at_least(1).at_most(999).such_as("2"),
-            field<&basket_item::options>("options").items(0, options_max).length(1, 30).means("Their names."),
-            amount<&basket_item::unit_price>("unitPrice").at_least(0).at_most(amt_max).means("With options, as the customer has seen it.")};
+            field<&basket_item::options>("options").items(0, options_max).length(1, 30).means("The names of the options."),
+            amount<&basket_item::unit_price>("unitPrice")
+                .at_least(0)
+                .at_most(amt_max)
+                .means("The unit price shown to the customer, including options.")};
   }
 };
 

@@ -216,33 +216,33 @@ system_declaration cafeteria() {
   });
 
   // What must agree, order by order.
-  s.book("payments", "Each order that stands has its payment.")
+  s.book("payments", "Each valid order has a payment.")
       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
       .right("payments", adds<payment_approved>, takes<payment_canceled>);
 
-  s.book("amounts", "What is paid is what the order costs.")
+  s.book("amounts", "The amount paid equals the order total.")
       .sums(&amt::amt)
       .left("ordered", adds<ordered, order_cancel_reverted>, takes<order_canceled>,
             adds<order_amended, order_refunded>(&difference::difference))
       .right("paid", adds<payment_approved>, takes<payment_canceled>, adds<payment_adjusted>(&difference::difference));
 
-  s.book("sales", "What is paid is counted as a sale.")
+  s.book("sales", "Every payment is counted as a sale.")
       .sums(&amt::amt)
       .left("paid", adds<payment_approved>, takes<payment_canceled>, adds<payment_adjusted>(&difference::difference))
       .right("sales", numbered_by(&order_id::order_id), adds<sale_counted>, takes<sale_uncounted>);
 
-  s.book("drinks", "Each order that stands has its drink.")
+  s.book("drinks", "Each valid order has a drink.")
       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
       .right("drinks", adds<drink_ordered>, takes<drink_canceled>(&was_known::was_known));
 
   const auto at_provider = [](const auto& e) { return e.has_checkout ? e.amt - e.adjustment.value_or(0) : 0; };
   const auto charged = [](const auto& e) { return e.price.amount; };
-  s.book("money", "What the provider took belongs to an order that stands, or is to be given back.")
+  s.book("money", "Every amount that the provider collected belongs to a valid order, or is due for a refund.")
       .left("paid", adds<payment_approved>(at_provider), takes<payment_canceled>(at_provider))
       .right("kept", adds<payments::checkout_paid>(charged), takes<payments::payment_revoked>(charged));
 
   const auto at_till = [](const auto& e) { return e.has_receipt ? e.amt : 0; };
-  s.book("receipts", "What is paid and refunded for an order with lines is on its receipts.")
+  s.book("receipts", "The payments and refunds of an order with lines match its receipts.")
       .left("paid", adds<payment_approved>(at_till), takes<payment_canceled>(at_till), adds<payment_adjusted>(&difference::difference))
       .right("receipts", adds<receipt_attached>([](const auto& e) { return e.issued.amt; }));
 

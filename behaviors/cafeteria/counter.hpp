@@ -22,10 +22,10 @@ struct refund_request {
   std::int64_t already_refunded = 0;
   static field_list fields() {
     return {field<&refund_request::reason>("reason").must().length(1, 200).means("It is printed on the receipt.").such_as("\"Spilled\""),
-            field<&refund_request::items>("lines").items(1, lines_max).means("Left out: all that is left."),
+            field<&refund_request::items>("lines").items(1, lines_max).means("Default: everything not yet refunded."),
             amount<&refund_request::already_refunded>("alreadyRefunded")
                 .at_least(0)
-                .means("The order's 'refunded' as the sender has seen it. Of two refunds that are sent at once, it lets only one pass.")};
+                .means("The order's 'refunded' as last read by the client. Of two concurrent refunds, only one succeeds.")};
   }
 };
 

@@ -76,7 +76,7 @@ struct entered_amt {
                 .must()
                 .at_least(-amt_max)
                 .at_most(amt_max)
-                .means("Negative where a sale was taken back.")
+                .means("Negative if a sale was reversed.")
                 .such_as("1000")};
   }
 };
@@ -84,7 +84,7 @@ struct entered_amt {
 struct running_sum {
   std::int64_t sum_amt = 0;
   static field_list fields() {
-    return {amount<&running_sum::sum_amt>("sumAmt").means("The sum of this phone number and month after this row.")};
+    return {amount<&running_sum::sum_amt>("sumAmt").means("The running total for this phone number and month.")};
   }
 };
 

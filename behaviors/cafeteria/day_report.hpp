@@ -24,7 +24,7 @@ struct day_totals {
     return {field<&day_totals::day>("day"),
             field<&day_totals::yyyymm>("yyyymm").length(6, 6).such_as("\"202102\""),
             amount<&day_totals::sales>("sales"),
-            amount<&day_totals::refunds>("refunds").means("Given back on this day, whenever it was sold."),
+            amount<&day_totals::refunds>("refunds").means("Refunded on this day, regardless of the day of sale."),
             amount<&day_totals::tax>("tax").means("Of sales less refunds."),
             amount<&day_totals::cash_float>("cashFloat"),
             amount<&day_totals::cash_expected>("cashExpected").means("The float, plus cash sales, less cash refunds."),
@@ -46,7 +46,7 @@ struct open_orders {
   static field_list fields() {
     return {field<&open_orders::unpaid>("unpaid").items(0, open_orders_max),
             field<&open_orders::unmade>("unmade").items(0, open_orders_max),
-            field<&open_orders::unlisted>("unlisted").means("Older open orders, for which the lists had no room.")};
+            field<&open_orders::unlisted>("unlisted").means("Older open orders that did not fit in the lists.")};
   }
 };
 
@@ -57,7 +57,8 @@ struct closing {
   std::optional<std::int64_t> cash_counted{}, cash_difference{};
   std::string note{};
   static field_list fields() {
-    return {field<&closing::closed_at>("closedAt"), amount<&closing::cash_counted>("cashCounted").means("Null: nobody has counted."),
+    return {field<&closing::closed_at>("closedAt"),
+            amount<&closing::cash_counted>("cashCounted").means("Null if the cash was not counted."),
             amount<&closing::cash_difference>("cashDifference").means("Negative: cash is missing."), field<&closing::note>("note")};
   }
 };

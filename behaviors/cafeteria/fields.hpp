@@ -31,7 +31,7 @@ field_spec phone_field() {
       .length(1, 32)
       .is_a(text_format::phone_number)
       .is_personal()
-      .means("Whose order it is, and whom to tell about it. Any usual spelling is taken.")
+      .means("The customer's phone number, also used for notifications. Any common format is accepted.")
       .such_as("\"01012345678\"");
 }
 
@@ -51,31 +51,31 @@ struct phone_number {
 struct product_name {
   std::string product_name{};
   static field_list fields() {
-    return {
-        field<&product_name::product_name>("productName").must().length(1, name_length_max).means("What to drink.").such_as("\"coffee\"")};
+    return {field<&product_name::product_name>("productName")
+                .must()
+                .length(1, name_length_max)
+                .means("The name of the product.")
+                .such_as("\"coffee\"")};
   }
 };
 
 struct qty {
   std::int64_t qty = 0;
-  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("How many.").such_as("2")}; }
+  static field_list fields() { return {field<&qty::qty>("qty").must().at_least(1).at_most(qty_max).means("The quantity.").such_as("2")}; }
 };
 
 struct amt {
   std::int64_t amt = 0;
   static field_list fields() {
-    return {amount<&amt::amt>("amt").must().at_least(0).at_most(amt_max).means("What the whole order costs.").such_as("1000")};
+    return {amount<&amt::amt>("amt").must().at_least(0).at_most(amt_max).means("The order total.").such_as("1000")};
   }
 };
 
 struct yyyymm {
   std::string yyyymm{};
   static field_list fields() {
-    return {field<&yyyymm::yyyymm>("yyyymm")
-                .must()
-                .length(6, 6)
-                .means("The month in which it was paid, where the shop is.")
-                .such_as("\"202102\"")};
+    return {
+        field<&yyyymm::yyyymm>("yyyymm").must().length(6, 6).means("The month of payment, in the shop's time zone.").such_as("\"202102\"")};
   }
 };
 
@@ -90,7 +90,9 @@ constexpr auto texts(spoken) { return one_of("en", "ko"); }
 
 struct language {
   spoken language{};
-  static field_list fields() { return {field<&language::language>("language").means("Of a refusal. English where it is left out.")}; }
+  static field_list fields() {
+    return {field<&language::language>("language").means("The language of rejection messages. Default: English.")};
+  }
 };
 
 /// How the customer wants to be told about this order.
@@ -99,19 +101,19 @@ struct contact {
   std::string email{};
   static field_list fields() {
     const auto address = [](std::string_view sent) { return is_email_address(sent) ? std::optional<std::string>(sent) : std::nullopt; };
-    return {field<&contact::language>("language").means("Of the notifications. English where it is left out."),
+    return {field<&contact::language>("language").means("The language of notifications. Default: English."),
             field<&contact::email>("email")
                 .length(0, 254)
                 .is_personal()
                 .kept_as(address, "be an address such as \"kim@example.com\"",
                          R"(^[A-Za-z0-9_+'=-]+(\.[A-Za-z0-9_+'=-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$)")
-                .means("Where notifications go, if the shop sends e-mails. Never answered.")};
+                .means("The address for notifications, if the shop sends e-mails. Never included in responses.")};
   }
 };
 
 struct create_time {
   timestamp create_time{};
-  static field_list fields() { return {field<&create_time::create_time>("createTime").means("When it came to be.")}; }
+  static field_list fields() { return {field<&create_time::create_time>("createTime").means("The creation time.")}; }
 };
 
 /// How often the cancel of an order was begun: tells a late answer to an earlier attempt from the present one.
@@ -176,7 +178,7 @@ struct shop_label {
 struct difference {
   std::int64_t difference = 0;
   static field_list fields() {
-    return {amount<&difference::difference>("difference").means("What the customer pays more. Negative: gets back.")};
+    return {amount<&difference::difference>("difference").means("The additional amount that the customer pays. Negative for a refund.")};
   }
 };
 

@@ -19,7 +19,7 @@ struct option {
   std::optional<std::string> group{};
   static field_list fields() {
     return {field<&option::name>("name").must().length(1, 30).such_as("\"iced\""),
-            amount<&option::price>("price").at_least(0).at_most(amt_max).means("What it adds to the price of one."),
+            amount<&option::price>("price").at_least(0).at_most(amt_max).means("The surcharge per unit."),
             field<&option::group>("group").length(1, 30).omitted_if_null().means("Options of one group exclude each other.")};
   }
   friend bool operator==(const option&, const option&) = default;
@@ -38,7 +38,7 @@ struct line {
             field<&line::product_name>("productName"),
             field<&line::options>("options").items(0, options_max),
             field<&line::qty>("qty"),
-            amount<&line::unit_price>("unitPrice").means("With its options."),
+            amount<&line::unit_price>("unitPrice").means("Including options."),
             amount<&line::amt>("amt"),
             field<&line::tax_rate>("taxRate").means("In percent."),
             amount<&line::tax>("tax").means("Included in amt."),

@@ -14,14 +14,16 @@ struct price {
                 .must()
                 .at_least(0)
                 .at_most(amt_max)
-                .means("Of one, in the currency's minor unit: won, cents.")
+                .means("The unit price, in the currency's minor unit: won, cents.")
                 .such_as("500")};
   }
 };
 
 struct sold_out {
   bool sold_out = false;
-  static field_list fields() { return {field<&sold_out::sold_out>("soldOut").means("It is shown, and cannot be ordered.")}; }
+  static field_list fields() {
+    return {field<&sold_out::sold_out>("soldOut").means("A sold-out product is shown, but cannot be ordered.")};
+  }
 };
 
 struct off_menu {
@@ -36,12 +38,15 @@ struct product_details {
   std::optional<std::vector<option>> options{};
   static field_list fields() {
     using d = product_details;
-    return {
-        field<&d::category>("category").length(0, 50).omitted_if_null().means("Empty: none."),
-        field<&d::position>("position").at_least(-1'000'000).at_most(1'000'000).omitted_if_null().means("The menu shows the lowest first."),
-        field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().means("In /pictures. 0: none."),
-        tax_rate_field<&d::tax_rate>().means("In percent, included in the price. The default is the shop's."),
-        field<&d::options>("options").items(0, options_max).omitted_if_null()};
+    return {field<&d::category>("category").length(0, 50).omitted_if_null().means("Empty: none."),
+            field<&d::position>("position")
+                .at_least(-1'000'000)
+                .at_most(1'000'000)
+                .omitted_if_null()
+                .means("The sort position in the menu, lowest first."),
+            field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().means("In /pictures. 0: none."),
+            tax_rate_field<&d::tax_rate>().means("In percent, included in the price. The default is the shop's."),
+            field<&d::options>("options").items(0, options_max).omitted_if_null()};
   }
   friend bool operator==(const product_details&, const product_details&) = default;
 };

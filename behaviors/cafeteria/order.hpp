@@ -33,14 +33,14 @@ constexpr auto texts(refund_state) { return one_of("Pending", "Refunded", "Faile
 struct refund {
   std::optional<refund_state> refund{};
   static field_list fields() {
-    return {field<&refund::refund>("refund").omitted_if_null().means("Of what is due back from the provider.")};
+    return {field<&refund::refund>("refund").omitted_if_null().means("The status of refunds due from the provider.")};
   }
 };
 
 struct refunded {
   std::optional<std::int64_t> refunded{};
   static field_list fields() {
-    return {amount<&refunded::refunded>("refunded").omitted_if_null().means("Of amt, by refunds or a cancel.")};
+    return {amount<&refunded::refunded>("refunded").omitted_if_null().means("The part of amt returned by refunds or a cancellation.")};
   }
 };
 

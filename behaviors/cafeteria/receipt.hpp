@@ -43,7 +43,7 @@ struct receipt {
             amount<&receipt::amt>("amt").means("Negative in a refund."),
             amount<&receipt::tax>("tax").means("Included in amt."),
             amount<&receipt::cash_received>("cashReceived").omitted_if_null(),
-            field<&receipt::reason>("reason").means("Of a refund."),
+            field<&receipt::reason>("reason").means("The reason for a refund."),
             field<&receipt::lines>("lines").items(0, lines_max),
             field<&receipt::taxes>("taxes").items(0, lines_max)};
   }

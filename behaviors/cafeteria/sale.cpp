@@ -4,7 +4,7 @@ namespace crema::cafeteria {
 
 result<outcome> decide(const sale& s, const count_sale& c, const given&) {
   if (s.sum_amt > sum_amt_max - c.amt)
-    return rejection::conflict("The sales of " + c.yyyymm + " for this phone number are as high as can be counted.");
+    return rejection::conflict("The sales of " + c.yyyymm + " for this phone number have reached the maximum total.");
   return record_event<sale_counted>(c, sum_amt{s.sum_amt + c.amt});
 }
 
@@ -12,7 +12,7 @@ result<outcome> decide(const sale& s, const uncount_sale& c, const given& g) {
   if (!g.exists) return nothing();
   // Every uncount follows its count, so this cannot be; refused all the same, so that a mistake shows up instead of a negative sum.
   if (s.sum_amt < c.amt)
-    return rejection::conflict("The sales of " + c.yyyymm + " do not hold the amount of order " + std::to_string(c.order_id) + ".");
+    return rejection::conflict("The sales of " + c.yyyymm + " do not include the amount of order " + std::to_string(c.order_id) + ".");
   return record_event<sale_uncounted>(c, sum_amt{s.sum_amt - c.amt});
 }
 

@@ -39,12 +39,12 @@ struct shop_facts {
     return {field<&shop_facts::time_zone>("timeZone")
                 .length(1, 64)
                 .is_a(text_format::time_zone)
-                .means("Days and months begin when they do there (IANA).")
+                .means("The IANA time zone that defines days and months.")
                 .such_as("\"Asia/Seoul\""),
             field<&shop_facts::currency>("currency")
                 .length(3, 3)
                 .is_a(text_format::currency)
-                .means("Of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
+                .means("The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
                 .such_as("\"KRW\""),
             field<&shop_facts::asks_for_email>("asksForEmail").means("Whether the shop's page has a field for an e-mail address."),
             field<&shop_facts::name>("name")
@@ -53,14 +53,16 @@ struct shop_facts {
                 .means("With a name, the shop takes guests' orders, and gives every order a receipt."),
             field<&shop_facts::address>("address").length(0, 200).omitted_if_null(),
             field<&shop_facts::tax_id>("taxId").length(0, 40).omitted_if_null().means("The business registration number, for receipts."),
-            time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt").omitted_if_null().means("Until then, sales count on the day before."),
+            time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt")
+                .omitted_if_null()
+                .means("Sales before this time count toward the previous day."),
             tax_rate_field<&shop_facts::tax_rate>().means("In percent, included in prices. The default is 0."),
             amount<&shop_facts::cash_float>("cashFloat")
                 .at_least(0)
                 .at_most(amt_max)
                 .omitted_if_null()
-                .means("In the drawer when a day begins."),
-            field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().means("Left out: it is always open.")};
+                .means("The cash in the drawer at the start of a day."),
+            field<&shop_facts::opening_hours>("openingHours").items(0, 28).omitted_if_null().means("Default: always open.")};
   }
 };
 

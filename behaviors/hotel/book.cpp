@@ -25,7 +25,7 @@ result<price> price_of(const place_booking& c, const room_registered& room) {
 }
 
 std::optional<rejection> check_guests_words(const place_booking& c, const given& g) {
-  if (c.book_id) return rejection::invalid("bookId", "Field 'bookId' is the hotel's to give; leave it out.");
+  if (c.book_id) return rejection::invalid("bookId", "Field 'bookId' is assigned by the hotel; leave it out.");
   if (c.start_date < day_of(g.local)) return rejection::invalid("startDate", "Field 'startDate' must be today or later.");
   return std::nullopt;
 }

@@ -20,7 +20,7 @@ struct stay : facts<start_date, end_date, booking> {};
 /// By arrival.
 struct stays {
   std::vector<stay> stays{};
-  static field_list fields() { return {field<&stays::stays>("stays").items(0, stays_max).means("The stays that are taken, by arrival.")}; }
+  static field_list fields() { return {field<&stays::stays>("stays").items(0, stays_max).means("The booked stays, ordered by arrival.")}; }
 };
 
 /// What was over on this day is forgotten.

@@ -17,7 +17,7 @@ template <class Number>
 struct book_id_as {
   Number book_id{};
   static field_list fields() {
-    return {field<&book_id_as::book_id>("bookId").at_least(1).means("What the caller calls the booking; by default its number.")};
+    return {field<&book_id_as::book_id>("bookId").at_least(1).means("The client's id for the booking; by default its number.")};
   }
 };
 using book_id = book_id_as<std::int64_t>;
@@ -37,12 +37,12 @@ struct price {
 
 struct host_id {
   std::optional<std::int64_t> host_id{};
-  static field_list fields() { return {field<&host_id::host_id>("hostId").at_least(1).means("Whose room it is.").such_as("2")}; }
+  static field_list fields() { return {field<&host_id::host_id>("hostId").at_least(1).means("The host of the room.").such_as("2")}; }
 };
 
 struct guest_id {
   std::optional<std::int64_t> guest_id{};
-  static field_list fields() { return {field<&guest_id::guest_id>("guestId").at_least(1).means("Who stays.").such_as("3")}; }
+  static field_list fields() { return {field<&guest_id::guest_id>("guestId").at_least(1).means("The guest.").such_as("3")}; }
 };
 
 struct start_date {

@@ -95,16 +95,16 @@ system_declaration hotel() {
   s.whenever<payment_canceled>().unless(&payment_canceled::voided).tell<send_alarm>(tell_guest(booking_step::refunded));
 
   // What must agree, booking by booking.
-  s.book("payments", "Each booking that stands has its payment.")
+  s.book("payments", "Each valid booking has a payment.")
       .left("bookings", adds<booked>, takes<book_canceled>)
       .right("payments", adds<payment_approved>, takes<payment_canceled>);
 
-  s.book("prices", "What is paid is what the booking costs.")
+  s.book("prices", "The amount paid equals the price of the booking.")
       .sums(&price::price)
       .left("booked", adds<booked>, takes<book_canceled>)
       .right("paid", adds<payment_approved>, takes<payment_canceled>);
 
-  s.book("stays", "Each booking that asked the calendar is in it.")
+  s.book("stays", "Each booking that was checked against the calendar is in the calendar.")
       .left("bookings", adds<booked>(&in_calendar::in_calendar), takes<book_canceled>(&in_calendar::in_calendar))
       .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, takes<stay_released>);
 

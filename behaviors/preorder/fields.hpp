@@ -26,13 +26,16 @@ struct reservation_id {
 
 struct user_id {
   std::int64_t user_id = 0;
-  static field_list fields() { return {field<&user_id::user_id>("userId").must().at_least(1).means("Who reserved.").such_as("1")}; }
+  static field_list fields() {
+    return {field<&user_id::user_id>("userId").must().at_least(1).means("The customer who made the reservation.").such_as("1")};
+  }
 };
 
 struct user_address {
   std::optional<std::string> user_address{};
   static field_list fields() {
-    return {field<&user_address::user_address>("userAddress").length(0, 255).is_personal().means("Where to deliver.").such_as("\"Seoul\"")};
+    return {
+        field<&user_address::user_address>("userAddress").length(0, 255).is_personal().means("The delivery address.").such_as("\"Seoul\"")};
   }
 };
 

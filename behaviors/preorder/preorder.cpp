@@ -47,11 +47,11 @@ system_declaration preorder() {
   s.whenever<payment_cancelled>().unless(&payment_cancelled::voided).tell<cancel_receipt>();
 
   // What must agree, reservation by reservation.
-  s.book("payments", "Each reservation that stands has its payment.")
+  s.book("payments", "Each valid reservation has a payment.")
       .left("reservations", adds<reservation_created>, takes<reservation_cancelled>)
       .right("payments", adds<payment_created>, takes<payment_cancelled>);
 
-  s.book("receipts", "Each payment that stands has its receipt.")
+  s.book("receipts", "Each valid payment has a receipt.")
       .left("payments", adds<payment_created>, takes<payment_cancelled>)
       .right("receipts", adds<receipt_created>, takes<receipt_cancelled>);
 

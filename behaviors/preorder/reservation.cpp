@@ -31,7 +31,7 @@ result<outcome> decide(const reservation&, const reserve& c, const given& g) {
   if (c.status == reservation_cancelled_status)
     return rejection::invalid("status", "Field 'status' must not be 'reservation_cancelled' from the start; leave it out.");
   if (!c.is_trusted() && c.status != wanted_status{}.status)
-    return rejection::invalid("status", "Field 'status' is the shop's to set; leave it out.");
+    return rejection::invalid("status", "Field 'status' is set by the shop; leave it out.");
   const auto reserved = product_of(c);
   if (!reserved) return reserved.why();
   const auto created =

@@ -35,7 +35,9 @@ inline bool archived(const reservation& s) { return s.cancelled; }
 
 struct wanted_status {
   std::string status = "order";
-  static field_list fields() { return {field<&wanted_status::status>("status").length(1, 50).means("What the caller calls it.")}; }
+  static field_list fields() {
+    return {field<&wanted_status::status>("status").length(1, 50).means("The client's id for the reservation.")};
+  }
 };
 
 struct reserve : command<"reserve", user_id, user_address, product, card_no, wanted_status, sender> {};

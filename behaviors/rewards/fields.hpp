@@ -13,7 +13,8 @@ namespace crema::rewards {
 struct customer_id {
   std::int64_t customer_id = 0;
   static field_list fields() {
-    return {field<&customer_id::customer_id>("customerId").must().at_least(1).means("Who achieved the mission.").such_as("11")};
+    return {
+        field<&customer_id::customer_id>("customerId").must().at_least(1).means("The customer who achieved the mission.").such_as("11")};
   }
 };
 

@@ -48,8 +48,8 @@ std::string_view clustered_door::history() const noexcept {
 
 rejection clustered_door::ask_elsewhere() const {
   const auto leader = desk_->leader().node;
-  if (leader.empty()) return rejection::stopped("No node leads now, and only the one that leads knows this; ask again.");
-  return rejection::stopped("Only the node that leads knows this: ask '" + leader + "'.");
+  if (leader.empty()) return rejection::stopped("Only the leader has this information, and there is no leader now; try again.");
+  return rejection::stopped("Only the leader has this information: ask '" + leader + "'.");
 }
 
 std::shared_ptr<shard_door> clustered_door::leader_here() const {

@@ -148,7 +148,7 @@ void command_desk::receive(const std::string& node, std::string_view message) {
   auto& command = std::get<forwarded_command>(received);
   if (command.unreadable.empty()) {
     auto& r = command.request;
-    if (!r.idempotency) throw decode_error("a door sent a command without a key");
+    if (!r.idempotency) throw decode_error("a node sent a command without a key");
     if (const auto* const context = system_.receiver_of(r.command.type()); context != nullptr && context->id == command.context)
       r.context = context->index;
     else
@@ -167,7 +167,7 @@ void command_desk::serve(const std::string& node, forwarded_command command) {
   if (!here) return send_(node, encode(forwarded_answer{id.number, term, true}));
   if (seen.answer) return send_(node, std::move(*seen.answer));
   if (!command.unreadable.empty()) {
-    const auto why = rejection::stopped("The leader runs another version, which cannot take this request: " + command.unreadable +
+    const auto why = rejection::stopped("The leader runs another version, which cannot handle this request: " + command.unreadable +
                                         ". Nothing was done; send it again when all nodes are upgraded.");
     return send_(node, encode(forwarded_answer{id.number, term, false, {why, {}, false}}));
   }

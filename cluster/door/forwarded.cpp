@@ -114,7 +114,7 @@ void put_rejection(std::string& out, const rejection& why) {
 rejection read_rejection(wire::reader& in) {
   rejection why;
   why.kind = static_cast<rejection_kind>(in.byte());
-  if (why.kind > rejection_kind::building) throw decode_error("an answer refuses for a reason that there is not");
+  if (why.kind > rejection_kind::building) throw decode_error("a response has an unknown rejection reason");
   decoder{in}(why.detail, why.field, why.retry_after_ms);
   return why;
 }
@@ -169,7 +169,7 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   for (auto left = in.varint(); left > 0; --left) {
     const auto field = required(position_of(resource.row->fields, in.varint()));
     const auto is = static_cast<comparison>(in.byte());
-    if (is > comparison::at_most) throw decode_error("a query has a comparison that there is not");
+    if (is > comparison::at_most) throw decode_error("a query has an unknown comparison");
     r.filters.push_back({field, is, owned_scalar(read_operand(in, resource.row->fields[field]))});
   }
   if (in.done()) return q;
@@ -240,7 +240,7 @@ std::variant<forwarded_command, forwarded_answer> decode_forwarded(std::string_v
     }
     case message_kind::answer: return forwarded_answer{number, term, (flags & is_elsewhere) != 0, read_answer(in, flags, types)};
   }
-  throw decode_error("a door sent something that is neither a command nor an answer");
+  throw decode_error("a node sent a message that is neither a command nor a response");
 }
 
 void layout(auto& io, is<actors::message_batch> auto& b) {

@@ -77,16 +77,16 @@ result<node_faults::fault> node_faults::understand(const json& fields) const {
   if (const auto link = ends_of_link(a.target)) std::tie(f.from, f.to) = *link;
   if (a.target.starts_with("node/")) f.to = a.target.substr(5);
   for (const auto& name : {f.from, f.to})
-    if (!name.empty() && !lists(nodes, name)) return bad("target", "names '" + name + "', which is no node of this cluster.");
+    if (!name.empty() && !lists(nodes, name)) return bad("target", "names '" + name + "', which is not a node of this cluster.");
   if (is_of_link(a.kind) && f.from.empty())
-    return bad("target", "must be a link between two nodes (n1->n2) where kind is cut, drop or delay.");
+    return bad("target", "must be a connection between two nodes (n1->n2) where kind is cut, drop or delay.");
   if (!is_of_link(a.kind) && a.kind != node_fault_kind::step_down && (f.to.empty() || !f.from.empty()))
     return bad("target", "must be a node (node/n2) where kind is pause, kill or zombie.");
   if (a.kind == node_fault_kind::step_down && a.target != "shard") return bad("target", "must be 'shard' where kind is step-down.");
   if ((is_of_link(a.kind) || a.kind == node_fault_kind::pause) && a.duration_ms == 0)
-    return bad("durationMs", "says how long it lasts, such as 10000: it could keep you from ending it.");
+    return bad("durationMs", "is required, such as 10000, because this fault could prevent its own removal.");
   if (a.kind == node_fault_kind::delay && (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
-    return bad("delayMaxMs", "says how long at the most, and is at least delayMinMs.");
+    return bad("delayMaxMs", "is required, and must be at least delayMinMs.");
   return f;
 }
 

@@ -15,7 +15,7 @@ constexpr std::int64_t leader_limit_ms = 120'000, each_limit_ms = 2'000;
 constexpr std::int64_t without_leader_ms = 5'000;  // of the time above, for which it waits for somebody to lead
 
 rejection lost(const std::string& node) {
-  if (node.empty()) return rejection::stopped("No node that leads can be reached, and only that one knows this; ask again.");
+  if (node.empty()) return rejection::stopped("Only the leader has this information, and no leader can be reached; try again.");
   return rejection::outcome_unknown("The node '" + node + "' did not answer");
 }
 
@@ -26,7 +26,7 @@ bool only_reads(const node_request& r) { return r.method == "GET" || r.method ==
 void layout(auto& io, is<node_request> auto& r) { io(r.method, r.target, r.body, r.base); }
 void layout(auto& io, is<node_answer> auto& a) {
   io(a.status);
-  io.require(a.status >= 200 && a.status <= 599, "a node answered with a status that there is not");
+  io.require(a.status >= 200 && a.status <= 599, "a node responded with an unknown status");
   io(a.content_type, a.headers, a.body);
 }
 
@@ -127,7 +127,7 @@ void node_requests::receive(const std::string& node, std::string_view message) {
     case request_kind::answer: return take_answer(node, number, decode<node_answer>(in));
     case request_kind::not_leading: return keep_unsent(number);
   }
-  throw decode_error("a node sent something that is neither a request nor an answer");
+  throw decode_error("a node sent a message that is neither a request nor a response");
 }
 
 void node_requests::lose(const std::string& node) {

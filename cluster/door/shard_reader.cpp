@@ -53,9 +53,9 @@ constexpr std::uint64_t answer_bytes_max = 1U << 20U, commits_bytes_max = 4U << 
 constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
 constexpr std::int64_t copy_forgotten_ms = 30'000;
 
-rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; ask again."); }
+rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; try again."); }
 
-rejection no_replica_answers() { return rejection::overloaded("No node that has this part of the data answers; ask again."); }
+rejection no_replica_answers() { return rejection::overloaded("No replica of this shard responds; try again."); }
 
 std::string encode_reply(std::uint64_t number, const result<std::string>& answer) {
   if (answer) return encode(call_kind::answer, number) + *answer;
@@ -66,7 +66,7 @@ std::string encode_reply(std::uint64_t number, const result<std::string>& answer
 
 storage::table read_table(wire::reader& in) {
   const auto number = in.byte();
-  if (number >= storage::table_count) throw decode_error("a node asks for a table that there is not");
+  if (number >= storage::table_count) throw decode_error("a node requested an unknown table");
   return static_cast<storage::table>(number);
 }
 
@@ -155,7 +155,7 @@ class shard_server {
     if (!replica_.is_there()) return has_no_replica();  // it may have read the empty state that takes a replica's place
     return made;
   } catch (const query_refused& e) { return e.why(); } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "what another node asked of a shard failed", {{"what", e.what()}});
+    telemetry::log(telemetry::level::error, "a shard query from another node failed", {{"what", e.what()}});
     return rejection::failed(e.what());
   }
 
@@ -177,7 +177,7 @@ class shard_server {
       case question::piece: return piece_of(in);
       case question::commits: return commits_from(in.varint());
     }
-    throw decode_error("a node asks a question that there is not");
+    throw decode_error("a node sent an unknown kind of query");
   }
 
   // The asking node may be of another version. Then its view or finder is not the one here, even under the same number.
@@ -241,7 +241,7 @@ class shard_server {
       const std::lock_guard lock(mutex_);
       const auto copy = copies_.find(backup);
       if (copy == copies_.end() || made_by != name_ || !file)
-        return rejection::conflict("The lead of a shard moved while it was copied; ask again.");
+        return rejection::conflict("The leader of a shard changed during the copy; try again.");
       copy->second.asked_ms = time_.steady_ms();
     }
     std::string piece(answer_bytes_max, '\0');
@@ -340,7 +340,7 @@ class shard_calls {
       case call_kind::answer: return take(number, std::string(in.rest()));
       case call_kind::refusal: return take(number, read_rejection(in));
     }
-    throw decode_error("a node sent something that is neither a question nor an answer");
+    throw decode_error("a node sent a message that is neither a query nor a response");
   }
 
   void tick() {
@@ -598,7 +598,7 @@ void shard_reader::copy_to(const std::filesystem::path& directory, const std::st
 void shard_reader::update_copy(const std::filesystem::path& directory, const std::stop_token& stop) const {
   if (!std::filesystem::exists(directory / storage::data_file_name))
     throw storage::storage_error(storage::storage_errc::format,
-                                 "There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
+                                 "There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
   if (update_from_log(directory, stop)) return;
   telemetry::log(telemetry::level::warn,
                  "the log does not reach back to the backup, so the whole shard is copied; if that recurs, raise data.logKeptBytes",
@@ -619,10 +619,10 @@ bool shard_reader::update_from_log(const std::filesystem::path& directory, const
   if (const auto before = copy->read(); !storage::is_backup(*before) || !storage::continues(remote_snapshot(*calls_), *before))
     throw storage::storage_error(
         storage_errc::outdated,
-        "This backup was served or changed since it was made, or it is of other data; make a whole backup into a new directory.");
+        "This backup was served or changed since it was made, or belongs to other data; make a full backup into a new directory.");
   for (;;) {
     if (stop.stop_requested())
-      throw storage::storage_error(storage_errc::stopped, "The backup was stopped; what is there is whole, as of an earlier moment.");
+      throw storage::storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
     const auto from = storage::read_place(*copy->read()).value().index;
     const auto answer = calls_->call(encode(question::commits, from));
     std::vector<std::string> commits;
@@ -637,7 +637,7 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   std::string backup;
   wire::put_fixed64(backup, random_.next());
   const auto call = [&](question what, std::string_view more) {
-    if (stop.stop_requested()) throw storage::storage_error(storage_errc::stopped, "The copy was stopped; what there was of it is gone.");
+    if (stop.stop_requested()) throw storage::storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
     return calls_->call(encode(what).append(backup).append(more));
   };
   std::string made;
@@ -651,9 +651,9 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // a commit beside it never waits for more than that
   for (std::uint64_t have = 0, synced = 0; have < bytes;) {
     const auto piece = piece_at(have);
-    if (piece.empty()) throw storage::storage_error(storage_errc::stopped, "Another node could not read its copy to the end; ask again.");
+    if (piece.empty()) throw storage::storage_error(storage_errc::stopped, "Another node could not read its copy to the end; try again.");
     if (!out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush())
-      throw storage::storage_error(storage_errc::full, file.string() + " cannot be written; make room, or choose another disk.");
+      throw storage::storage_error(storage_errc::full, file.string() + " cannot be written; free disk space, or choose another disk.");
     have += piece.size();
     if (have != bytes && have - synced < sync_each_bytes) continue;
     storage::sync_path(file);

@@ -78,7 +78,7 @@ stop_verdict judge_other_voters(const cluster_view& v, const std::string& node) 
   if (2 * current > voters) return {};
   if (2 * (remaining + joining) > voters + joining) return {stop_state::pending, "The other replicas have not caught up yet."};
   return {stop_state::unsafe, "Without " + node + ", " + std::to_string(remaining) + " of " + std::to_string(voters) +
-                                  " voters would remain, which is no majority." + absent};
+                                  " voters would remain, which is not a majority." + absent};
 }
 
 json show_node(const cluster_view& v, const std::string& name, const node_row& row) {
@@ -107,13 +107,13 @@ void judge_majority(const cluster_view& v, std::vector<std::string>& problems) {
   const auto voters = std::ssize(v.who.voters);
   const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
   if (leader_of(v).empty()) {
-    const auto evidence = voters == 0 ? " has not heard of one since its start"
+    const auto evidence = voters == 0 ? " has not seen a leader since it started"
                                       : " reaches " + std::to_string(reached) + " of the " + std::to_string(voters) + " voters";
-    problems.push_back((v.shard ? "Shard " + std::to_string(*v.shard) + " has no leader: " : "No node leads: ") + v.node + evidence + ". " +
-                       (v.shard ? "Its requests" : "Requests") + " wait for one, up to their deadline.");
+    problems.push_back((v.shard ? "Shard " + std::to_string(*v.shard) + " has no leader: " : "There is no leader: ") + v.node + evidence +
+                       ". " + (v.shard ? "Its requests" : "Requests") + " wait for one, up to their deadline.");
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
-                           ? "If shard " + std::to_string(*v.shard) + " loses one more replica, it stops until that is back."
+                           ? "If shard " + std::to_string(*v.shard) + " loses one more replica, it stops until that replica is back."
                            : "If one more node is lost, nothing can be changed until it is back.");
   }
 }
@@ -127,17 +127,16 @@ void judge_links(const cluster_view& v, std::vector<std::string>& problems) {
       if (from.first == to.first || !is_settled(from) || !is_settled(to) || !is_reached(v, to.first)) continue;
       if (from.second.reaches.contains(to.first)) continue;
       if (to.second.reaches.contains(from.first))
-        problems.push_back("The link from " + from.first + " to " + to.first + " is down.");
+        problems.push_back("The connection from " + from.first + " to " + to.first + " is down.");
       else if (from.first < to.first)
-        problems.push_back("The link between " + from.first + " and " + to.first + " is down.");
+        problems.push_back("The connection between " + from.first + " and " + to.first + " is down.");
     }
 }
 
 std::vector<std::string> problems_of(const cluster_view& v) {
   std::vector<std::string> problems;
   judge_majority(v, problems);
-  if (v.has_diverged)
-    problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority of them has the same. Restore a backup.");
+  if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
   judge_links(v, problems);
   std::set<std::string> versions;
   for (const auto& [name, row] : v.nodes) {
@@ -146,15 +145,15 @@ std::vector<std::string> problems_of(const cluster_view& v) {
     if (r == v.reports.end()) continue;
     versions.insert(r->second.version);
     if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
-      problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and catches up.");
+      problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
     if (!r->second.has_room)
-      problems.push_back(name + " has no room for changes on its disk, and leads only where no other node can. Make room on it.");
+      problems.push_back(name + " has a full disk, and leads only if no other node can. Free disk space.");
     else if (r->second.disk_free_bytes < disk_free_few)
       problems.push_back(name + " has " + std::to_string(r->second.disk_free_bytes >> 20U) + " MiB of disk left.");
   }
   if (versions.size() > 1) problems.emplace_back("The nodes run different versions: finish the upgrade.");
   if (const auto leader = leader_of(v); v.drained.contains(leader))
-    problems.push_back(leader + " is drained, and leads: no other node can.");
+    problems.push_back(leader + " is drained, but still leads because no other node can.");
   return problems;
 }
 

@@ -34,7 +34,7 @@ enum host_channel : std::uint32_t {
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
-  telemetry::log(telemetry::level::warn, "a message of another node cannot be understood", {{"node", node}, {"why", e.what()}});
+  telemetry::log(telemetry::level::warn, "cannot decode a message from another node", {{"node", node}, {"why", e.what()}});
 }
 
 /// Which replica a node has, and where it is. Also a row of the state, so that every replica knows it (membership.hpp).

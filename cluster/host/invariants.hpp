@@ -32,7 +32,7 @@ class invariants {
     require(!now.has_lease || now.acts, "only an acting leader has a lease");
     if (now.replica == last_.replica) {
       require(now.raft.term >= last_.raft.term, "the term never decreases");
-      require(now.applied >= last_.applied && now.raft.committed >= last_.raft.committed, "a commit is never taken back");
+      require(now.applied >= last_.applied && now.raft.committed >= last_.raft.committed, "a commit is never rolled back");
     } else {
       require(!now.has_actors, "a replica is not replaced under its actors");
     }

@@ -55,15 +55,15 @@ class leader_transfer {
     const bool leads = raft.as == role::leader && raft.term == term_;
     if (has_asked_raft_) {
       if (raft.leader == successor_) return action::finish;
-      if (!leads && raft.leader != 0) return fail(rejection::conflict("Another node was elected meanwhile; ask again."));
+      if (!leads && raft.leader != 0) return fail(rejection::conflict("Another node was elected meanwhile; try again."));
       if (now - since_ < (leads ? raft_gives_up_ : election_time_max)) return action::wait;
       return fail(rejection::outcome_unknown("The node did not take over in time"));
     }
-    if (!leads) return fail(rejection::stopped("This node does not lead any more; ask again."));
+    if (!leads) return fail(rejection::stopped("This node is no longer the leader; try again."));
     if (successor_ == 0) return step_probing(now);
     if (!has(candidates_, successor_)) return fail(not_current());
     if (has_actors)
-      return now - since_ < actors_time_max ? action::wait : fail(rejection::overloaded("The leader is too busy; ask again."));
+      return now - since_ < actors_time_max ? action::wait : fail(rejection::overloaded("The leader is too busy; try again."));
     has_asked_raft_ = true;
     since_ = now;
     return action::ask_raft;
@@ -71,7 +71,7 @@ class leader_transfer {
 
  private:
   static rejection not_current() {
-    return rejection::conflict("The node does not answer, is behind, or does not reach a majority, so the lead stays where it is.");
+    return rejection::conflict("The node does not answer, is behind, or does not reach a majority, so leadership was not transferred.");
   }
   action step_probing(instant now) {
     if (candidates_.empty() || now - since_ >= probe_time_max) return fail(not_current());

@@ -74,7 +74,7 @@ class linearizable_reads {
   static void end_late(std::vector<read>& some, time now) {
     std::erase_if(some, [&](read& r) {
       if (now - r.since < wait_max) return false;
-      r.go(rejection::overloaded("A majority of the nodes cannot be reached, so what is here may be old."));
+      r.go(rejection::overloaded("A majority of the nodes cannot be reached, so this node's data may be stale."));
       return true;
     });
   }

@@ -192,7 +192,7 @@ void membership::warn_of_namesake(const announcement& a, time other_heard, time 
   const auto since = asked_.try_emplace(a.row.replica, now).first->second;
   if (other_heard < since + last_words || now < warns_at_) return;
   warns_at_ = now + warn_every;
-  telemetry::log(telemetry::level::warn, "two nodes have the same name; give one of them another (cluster.node)", {{"node", a.name}});
+  telemetry::log(telemetry::level::warn, "two nodes have the same name; rename one of them (cluster.node)", {{"node", a.name}});
 }
 
 void membership::add_or_promote(replica& leader, const announcement& a, const node_rows& rows) {
@@ -221,7 +221,7 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
   const auto& who = leader.who();
   if ((has(who.voters, id) || has(who.learners, id)) &&
       !leader.agreement().change_members(without(who.voters, id), without(who.learners, id)))
-    return done(rejection::overloaded("The members are being changed already; ask again."));
+    return done(rejection::overloaded("A membership change is already in progress; try again."));
   // Behind the change of the members: once this is committed, so is that.
   leader.propose(erase_node(name), answered_by(done));
 }
@@ -235,7 +235,8 @@ void membership::remove_silent(replica& here, const std::vector<std::string>& ke
     const auto silent_since = heard == heard_.end() ? *listens_since_ : std::max(heard->second, *listens_since_);
     if (row.replica == here.id() || now - silent_since < after || std::find(keep.begin(), keep.end(), row.address) != keep.end()) continue;
     return remove(here, name, now, [name = name](const std::optional<rejection>& why) {
-      if (!why) telemetry::log(telemetry::level::info, "a node was silent for too long, and is out of the cluster", {{"node", name}});
+      if (!why)
+        telemetry::log(telemetry::level::info, "a node was unreachable for too long, and was removed from the cluster", {{"node", name}});
     });
   }
 }
@@ -253,12 +254,11 @@ result<replica_id> membership::heir(const replica& leader, const std::string& na
   const auto id = found->second.replica;
   if (read_drained(*state).contains(name))
     return rejection::conflict("The node '" + name + with_program_name("' is drained; 'crema cluster add ") + name +
-                               "' lets it do its part again.");
+                               "' returns it to service.");
   if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
-  if (without_room_.contains(name))
-    return rejection::conflict("The disk of the node '" + name + "' has no room for changes; make room on it.");
+  if (without_room_.contains(name)) return rejection::conflict("The disk of the node '" + name + "' is full; free disk space.");
   return id;
 }
 

@@ -26,8 +26,8 @@ replica_slot::replica_slot(const host_settings& settings, replica_parts parts, r
     const bool is_alone = settings_.join.empty() && noted_cluster_ == 0;
     if (is_alone && !parts_.open_state(parts_.directory)->read()->get(storage::table::meta, "format"))
       throw std::invalid_argument(
-          "cluster.join is not set, and there are no data: it names the links of the nodes with which the cluster begins, or of some that "
-          "have begun one. A cluster of one names itself");
+          "cluster.join is not set, and this node has no data: list the peer addresses of all initial nodes, or of some nodes of an "
+          "existing cluster. A single-node cluster lists its own address");
     begin(is_alone ? members{{parts_.consensus.id}} : members{});
   }
   update_readers();
@@ -50,14 +50,14 @@ void replica_slot::renew(renewal::reason why) {
   const bool removed = why == renewal::reason::removed, moved = why == renewal::reason::moved;
   const auto kept = directory / (moved ? "moved" : removed ? "removed" : "differing");
   if (moved)
-    telemetry::log(telemetry::level::info, "a replica has moved to another node, and its data here are deleted",
+    telemetry::log(telemetry::level::info, "a replica has moved to another node, and its local data is deleted",
                    {{"directory", directory.string()}});
   else if (removed)
     telemetry::log(telemetry::level::warn,
-                   "this node was removed from the cluster; it joins again with a copy of the others' data, and its own are kept aside",
+                   "this node was removed from the cluster; it rejoins with a copy from the other nodes, and its old data is moved aside",
                    {{"kept", kept.string()}});
   else
-    telemetry::log(telemetry::level::error, "the data here are not those of the other nodes; they are kept aside, and copied anew",
+    telemetry::log(telemetry::level::error, "the local data differs from the other nodes; it is moved aside and replaced by a new copy",
                    {{"kept", kept.string()}});
   if (moved || news_ || settings_.placement.replicas != 0) note_no_replica();
   applied_before_renewal_ = std::max(applied_before_renewal_, replica_->applied());

@@ -11,7 +11,7 @@ namespace crema::cluster {
 
 namespace {
 
-storage::superseded lost_lead() { return storage::superseded("This node does not lead any more; another one goes on."); }
+storage::superseded lost_lead() { return storage::superseded("This node is no longer the leader; another node takes over."); }
 
 }  // namespace
 
@@ -262,11 +262,11 @@ std::string shard_host::history() const {
 void shard_host::show_metrics() {
   auto& m = *metrics_;
   metrics_refresh_ = m.add_refresh([this, leads = m.make_gauge("crema_cluster_leads", "1 while this node leads the cluster"),
-                                    term = m.make_gauge("crema_cluster_term", "Which lead it is: it grows with each fail-over"),
-                                    applied = m.make_gauge("crema_cluster_applied", "How far this node's copy has come in the common log"),
-                                    load = m.make_gauge("crema_cluster_load", "Share of its processors' time that this node takes"),
-                                    nodes = m.make_gauge("crema_cluster_nodes", "Nodes of the cluster, as this one knows them"),
-                                    up = m.make_gauge("crema_cluster_links_up", "Other nodes that this one reaches")]() mutable {
+                                    term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
+                                    applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
+                                    load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
+                                    nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
+                                    up = m.make_gauge("crema_cluster_links_up", "Peers that this node can reach")]() mutable {
     auto v = view();
     up.set(static_cast<double>(std::ranges::count_if(v.links, [](const auto& l) { return l.second.up; })));
     leads.set(v.agreement.as == role::leader ? 1 : 0);

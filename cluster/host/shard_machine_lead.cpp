@@ -73,8 +73,7 @@ void shard_machine::improve_lead() {
   const auto& view = status_.view;
   if (!replica_->state().has_room())
     return begin_hand_over(candidates(), [](const std::optional<rejection>& why) {
-      if (!why)
-        telemetry::log(telemetry::level::warn, "this node's disk has no room for changes, so another node takes the lead; make room on it");
+      if (!why) telemetry::log(telemetry::level::warn, "this node's disk is full, so it transfers leadership; free disk space");
     });
   if (view.drained.contains(settings_.node)) return begin_hand_over(candidates());
   if (!settings_.is_one_of_several || now_ - acts_since_ < spread_after) return;
@@ -86,7 +85,8 @@ void shard_machine::improve_lead() {
 result<replica_id> shard_machine::candidate(const std::string& node) const {
   auto id = members_.heir(*replica_, node, now_);
   if (id && peers_.declaration_of(node).value_or(settings_.declaration) != settings_.declaration)
-    return rejection::conflict("The node '" + node + "' has another declaration. It leads once no node with the present one is up.");
+    return rejection::conflict("The node '" + node +
+                               "' has a different declaration. It can lead once no node with the current declaration is up.");
   return id;
 }
 
@@ -121,7 +121,7 @@ bool shard_machine::defers_to_stored_declaration() {
 
 // It takes the place of one that is still probing.
 void shard_machine::begin_hand_over(std::vector<replica_id> candidates, membership::answer done) {
-  if (hand_over_) hand_over_->done(rejection::conflict("Another hand-over has begun meanwhile; ask again."));
+  if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
   const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_every;
   hand_over_ = {{std::move(candidates), replica_->agreement().status().term, now_, raft_gives_up}, std::move(done)};
 }

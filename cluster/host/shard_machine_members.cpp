@@ -27,7 +27,8 @@ void shard_machine::seek_cluster() {
   peers_.send_to_everybody(founding_channel, encode(founding_message{settings_.node, own_row(), founding_->word(now_)}));
   if (ticks_ % 200 == 0)
     for (const auto& address : founding_->silent(now_))
-      telemetry::log(telemetry::level::info, "the cluster begins once all nodes of cluster.join are there", {{"missing", address}});
+      telemetry::log(telemetry::level::info, "waiting for all nodes in cluster.join before bootstrapping the cluster",
+                     {{"missing", address}});
 }
 
 void shard_machine::on_founding(const founding_message& m) {
@@ -58,7 +59,7 @@ void shard_machine::await_first_voters() {
 void shard_machine::refuse_second_cluster() const {
   if (const auto nodes = status_.view.nodes.size(); nodes > 1 && peers_.joins_only_itself())
     throw std::invalid_argument("cluster.join names only this node, but its cluster has " + std::to_string(nodes) +
-                                " nodes. After losing its disk, it would begin a second cluster. Name all nodes in cluster.join");
+                                " nodes. After losing its disk, it would bootstrap a second cluster. Name all nodes in cluster.join");
 }
 
 void shard_machine::announce() {
@@ -99,7 +100,7 @@ void shard_machine::consider(const announcement& a) {
 }
 
 void shard_machine::take(input::change& c) {
-  if (!keeps_lead()) return c.done(rejection::stopped("This node does not lead any more; ask again."));
+  if (!keeps_lead()) return c.done(rejection::stopped("This node is no longer the leader; try again."));
   switch (c.what) {
     case node_change::remove: return members_.remove(*replica_, c.node, now_, c.done);
     case node_change::drain: return membership::drain(*replica_, c.node, true, c.done);
@@ -195,11 +196,11 @@ void shard_machine::compare_states() {
   if (status_.view.has_diverged)
     telemetry::log(telemetry::level::error, "nodes have different data, and no majority of them has the same; restore a backup", {});
   else if (found.is == digest_verdict::kind::disputed)
-    telemetry::log(telemetry::level::error, "nodes have different data; those that do not answer are needed to tell which are right", {});
+    telemetry::log(telemetry::level::error, "nodes have different data; the unreachable nodes are needed to decide which is correct", {});
   for (const auto& name : found.odd) {
     const auto row = status_.view.nodes.find(name);
     if (row == status_.view.nodes.end()) continue;
-    telemetry::log(telemetry::level::error, "a node has other data than the majority, and gets a copy of theirs", {{"node", name}});
+    telemetry::log(telemetry::level::error, "a node's data differs from the majority, and is replaced by a copy", {{"node", name}});
     if (name != settings_.node)
       send(name, renewal_channel, encode(renewal{row->second.replica}));
     else

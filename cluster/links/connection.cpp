@@ -137,7 +137,7 @@ void connection::take_frames() {
 void connection::take(const frame& f) {
   if (f.kind == frame_kind::refused) return close("it refused: " + std::string(f.payload.substr(0, 1000)));
   if (f.kind == frame_kind::welcome && f.number != link_version)
-    return close("it speaks version " + std::to_string(f.number) + " of the links' format, this node " + std::to_string(link_version));
+    return close("it uses version " + std::to_string(f.number) + " of the peer protocol, this node " + std::to_string(link_version));
   if (f.kind == frame_kind::welcome)
     if (const auto node = decode<welcome>(f.payload).node; !proves(node)) return close("its certificate is not that of node " + node);
   const auto user = user_;  // it may hand the connection on, or close it
@@ -151,7 +151,7 @@ void connection::read_on() {
 
 void connection::send(const frame& f) {
   put_frame(unwritten_, f);
-  if (unwritten_.size() > unwritten_bytes_max) return close("it asks, and does not read the answers");
+  if (unwritten_.size() > unwritten_bytes_max) return close("it sends requests, but does not read the responses");
   write();
 }
 

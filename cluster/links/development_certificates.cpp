@@ -109,7 +109,8 @@ identity read(const fs::path& directory, const std::string& name) {
   identity found{key_ptr(PEM_read_bio_PrivateKey(open(key_file(directory, name)).get(), nullptr, nullptr, nullptr)),
                  certificate_ptr(PEM_read_bio_X509(open(certificate_file(directory, name)).get(), nullptr, nullptr, nullptr))};
   if (!found.key || !found.certificate)
-    throw std::runtime_error(certificate_file(directory, name).string() + " and its key cannot be read; remove both to begin anew.");
+    throw std::runtime_error(certificate_file(directory, name).string() +
+                             " and its key cannot be read; remove both to create a new authority.");
   return found;
 }
 
@@ -121,7 +122,7 @@ void make_development_certificates(const fs::path& directory, const std::vector<
   if (!fs::exists(certificate_file(directory, authority))) write(directory, authority, make("Crema, for trying out", nullptr));
   const auto issuer = read(directory, authority);
   for (const auto& name : names) {
-    if (name == authority) throw std::runtime_error("Nobody can be called 'authority': that certificate would be replaced.");
+    if (name == authority) throw std::runtime_error("The name 'authority' is reserved for the CA certificate.");
     write(directory, name, make(name, &issuer));
   }
 }

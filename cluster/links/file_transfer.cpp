@@ -38,7 +38,7 @@ class file_pieces {
   /// The file's, at present.
   std::uint64_t bytes() const {
     struct stat s {};
-    if (::fstat(file_, &s) != 0) refuse("look at");
+    if (::fstat(file_, &s) != 0) refuse("inspect");
     return static_cast<std::uint64_t>(s.st_size);
   }
 
@@ -119,7 +119,7 @@ void check_name(std::string_view name) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_' || c == '.';
   };
   if (name.empty() || name.size() > 100 || name.front() == '.' || !std::all_of(name.begin(), name.end(), fits))
-    throw decode_error("that is no name for a file between nodes");
+    throw decode_error("invalid file name for a transfer between nodes");
 }
 
 // The last one may be a short one.
@@ -132,7 +132,7 @@ std::shared_ptr<file_pieces> open_part(const fs::path& path, std::uint64_t bytes
   auto part = std::make_shared<file_pieces>(part_of(path), O_RDWR | O_CREAT);
   if (bytes > part->bytes() && bytes - part->bytes() > fs::space(path.parent_path()).available)
     throw storage::storage_error(storage::storage_errc::full,
-                                 "There is no room for a file of " + std::to_string(bytes) + " bytes in " + path.parent_path().string());
+                                 "There is no space for a file of " + std::to_string(bytes) + " bytes in " + path.parent_path().string());
   return part;
 }
 
@@ -140,7 +140,7 @@ void put_in_place(file_pieces& part, const fs::path& path, std::uint64_t bytes, 
   if (part.place() != bytes || part.digest() != digest) {
     storage::remove_file(part_of(path));
     throw storage::storage_error(storage::storage_errc::corrupt,
-                                 path.filename().string() + " is not what was offered: was it changed meanwhile?");
+                                 path.filename().string() + " does not match the offered file; it may have changed during the transfer");
   }
   part.finish();
   storage::rename_durably(part_of(path), path);
@@ -238,7 +238,7 @@ class file_receiver : public connection_user, public std::enable_shared_from_thi
     path_ = engine_.owner.directory / in.rest();
     // Its sender has begun anew, or another node sends it now. What the old connection wrote is behind us on the disk's thread.
     std::erase_if(engine_.arriving, [](const auto& one) { return one.second.expired(); });
-    if (const auto old = std::exchange(engine_.arriving[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent anew");
+    if (const auto old = std::exchange(engine_.arriving[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent again");
     c.stop_reading();
     engine_.on_disk(
         c, [path = path_, bytes = bytes_] { return open_part(path, bytes); },

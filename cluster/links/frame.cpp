@@ -25,7 +25,7 @@ std::size_t room_of(const std::string& message) noexcept { return message.size()
 }  // namespace
 
 void refuse_frame(const frame& f) {
-  throw decode_error("a frame of kind " + std::to_string(static_cast<std::uint32_t>(f.kind)) + " does not belong here");
+  throw decode_error("a frame of kind " + std::to_string(static_cast<std::uint32_t>(f.kind)) + " is unexpected");
 }
 
 // Little endian, as every machine that we build for is.
@@ -56,7 +56,7 @@ std::optional<frame> frame_reader::next() {
   std::memcpy(words.data(), head, sizeof words);
   std::memcpy(&check, head + sizeof words, sizeof check);
   const auto [length, kind, number] = words;
-  if (length > frame_payload_max) throw decode_error("a frame is longer than any may be: this is no node, or another version");
+  if (length > frame_payload_max) throw decode_error("a frame exceeds the size limit: the peer is not a node, or runs another version");
   if (end_ - begin_ < frame_head_bytes + length) return std::nullopt;
   const std::string_view payload(head + frame_head_bytes, length);
   if (check != check_of(head, payload)) throw decode_error("a frame does not match its checksum");
@@ -100,7 +100,7 @@ std::optional<std::string> message_joiner::add(const frame& f) {
   if (ends && begun == begun_.end()) return std::string(f.payload);
   // Parts are full, so that few bytes cannot make many entries here.
   if (!ends && f.payload.size() != frame_payload_max) throw decode_error("a part of a message is too short");
-  if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("more messages are begun than a node may have under way");
+  if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("the peer has too many incomplete messages in flight");
   bytes_ += f.payload.size();
   if (!ends) {
     begun_[f.number].append(f.payload);

@@ -76,7 +76,7 @@ struct hello {
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
-  io.require(h.version != 0 && h.purpose <= link_purpose::file, "the greeting is not understood");
+  io.require(h.version != 0 && h.purpose <= link_purpose::file, "the handshake is invalid");
   io(h.silence_ms_max);
   io.fixed64(h.cluster_id);
 }

@@ -39,7 +39,7 @@ std::shared_ptr<net::ssl::context> load_certificates(const link_settings& s) {
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
   SSL_CTX_set_num_tickets(context->native_handle(), 0);  // a resumed session would not be asked for its certificate
   tls::require_certificates_of(
-      *context, {"cluster.authorityFile", s.authority_file, "It is that of the cluster. cluster.tls=false does without, in plain text."});
+      *context, {"cluster.authorityFile", s.authority_file, "Peer connections need it. cluster.tls=false turns their encryption off."});
   tls::show(*context, {"cluster.certificateFile", s.certificate_file}, {"cluster.keyFile", s.key_file});
   return context;
 }
@@ -119,7 +119,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
     stopped_ = true;
     redial_.cancel();
     next_delayed_.cancel();
-    if (const auto c = connection_.lock()) c->close("it is no peer any more");
+    if (const auto c = connection_.lock()) c->close("it is no longer a peer");
   }
 
   void on_frame(connection& c, const frame& f) override {
@@ -150,7 +150,8 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
     }
     if (stopped_) return;
     if (is_news)
-      telemetry::log(telemetry::level::warn, was_up ? "a link is down" : "a node cannot be reached", {{"node", node_}, {"why", why}});
+      telemetry::log(telemetry::level::warn, was_up ? "a peer connection is down" : "a node cannot be reached",
+                     {{"node", node_}, {"why", why}});
     dial_later();
     if (was_up) engine_.events.unreachable(node_);
   }
@@ -172,7 +173,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
       state_.up = true;
       changed_at_ = steady::now();
     }
-    telemetry::log(telemetry::level::info, "a link is up", {{"node", node_}});
+    telemetry::log(telemetry::level::info, "a peer connection is up", {{"node", node_}});
     on_tick(c);
   }
 
@@ -282,7 +283,8 @@ std::string objection_to(const hello& h, const engine& e) {
 tcp::acceptor listen(engine& e) {
   const auto& s = e.settings;
   const auto at = numeric_endpoint(s.listen);
-  if (!at) throw std::invalid_argument("cluster.listen is " + s.listen + ": it has to be a numeric address and a port, as 10.0.0.1:7000");
+  if (!at)
+    throw std::invalid_argument("cluster.listen is " + s.listen + ": it must be a numeric address and a port, such as 10.0.0.1:7000");
   if (at->address().is_unspecified() && s.advertise.empty())
     throw std::invalid_argument("cluster.advertise is not set: cluster.listen is " + s.listen + ", where no other node can reach this one");
   try {
@@ -350,7 +352,7 @@ class listener {
     std::erase_if(strangers_, [](const auto& s) { return s.expired(); });
     if (strangers_.size() >= strangers_max)
       if (const auto longest = strangers_.front().lock())
-        if (const auto c = longest->on.lock()) c->close("others want to come in, and it has not greeted yet");
+        if (const auto c = longest->on.lock()) c->close("it has not completed the handshake, and other connections are waiting");
     error_code gone;
     const auto from = socket.remote_endpoint(gone);
     const auto user = std::make_shared<stranger>(*this, from.address().to_string());
@@ -453,7 +455,7 @@ class tcp_links final : public link_port {
         engine_.io.run();
         return;
       } catch (const std::exception& e) {  // of an event, which is a bug; its connection hears nothing any more, and ends
-        telemetry::log(telemetry::level::error, "an event of a link failed", {{"what", e.what()}});
+        telemetry::log(telemetry::level::error, "an event handler of a peer connection failed", {{"what", e.what()}});
       }
     }
   }

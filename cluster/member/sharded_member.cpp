@@ -130,7 +130,7 @@ std::unique_ptr<storage::snapshot> sharded_member::read_when_reached(shard_id sh
     level_soon();
     env_->wait(never, again_after);
   }
-  throw query_refused(rejection::stopped("The backup was stopped, because the node is stopping; ask again."));
+  throw query_refused(rejection::stopped("The backup was stopped, because the node is stopping; try again."));
 }
 
 void sharded_member::level_soon() {
@@ -156,7 +156,9 @@ instant sharded_member::step_levelling() {
     if (const auto node = s.leading().here) node->skip_to(std::ranges::max(offsets));
   for (auto& c : cuts) switch (c.cut.step(offsets, now)) {
       case backup_cut::state::reached: c.go(std::nullopt); break;
-      case backup_cut::state::timed_out: c.go(rejection::stopped("A shard has no leader, so no moment of all is known; ask again.")); break;
+      case backup_cut::state::timed_out:
+        c.go(rejection::stopped("A shard has no leader, so the backup cannot be consistent across shards; try again."));
+        break;
       case backup_cut::state::waiting:
         lock.lock();
         cuts_.push_back(std::move(c));

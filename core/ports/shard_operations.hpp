@@ -39,7 +39,7 @@ class shard_operations {
   /// The same for one external service, or for all that are used: how each is doing, and its calls that have no result yet.
   virtual nlohmann::json calls(std::optional<std::uint16_t> service) const = 0;
   virtual void change_node(const std::string& /*name*/, node_change /*what*/, std::function<void(std::optional<rejection>)> done) {
-    done(rejection::not_found("This node stands alone; cluster.node makes it one of several."));
+    done(rejection::not_found("This node is standalone; set cluster.node to run it in a cluster."));
   }
   /// `done` is called once the context has stopped or is taking messages again, or was refused.
   virtual void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) = 0;

@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Start it again. If it does not start, its last line on standard error says why.
+          summary: "{{ $labels.instance }} is down"
+          description: Restart the node. If it does not start, the last line on standard error has the cause.
           runbook_url: docs/errors/node/README.md
 
       - alert: CremaRequestsFail
@@ -20,7 +20,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail"
-          description: The detail of an answer says why. /actuator/health says what is DOWN, and `crema context list` which context is stopped.
+          description: The detail of each error response has the cause. /actuator/health lists the components that are DOWN, and `crema context list` shows stopped contexts.
           runbook_url: docs/stuck.md#requests-are-refused
 
       - alert: CremaBooksBroken
@@ -28,7 +28,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "In the book '{{ $labels.book }}' of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, {{ $value }} numbers do not agree"
+          summary: "In the book '{{ $labels.book }}' of {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, {{ $value }} numbers do not balance"
           description: "`crema books` names them. A context is stopped, or a message failed: `crema outbox`, `crema deadletters list`."
           runbook_url: docs/operations.md#the-books
 
@@ -38,7 +38,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot undo {{ $value }} steps of failed requests"
-          description: "`crema holds` shows each step with its last error. Repair the cause: the next try succeeds."
+          description: "`crema holds` shows each step with its last error. Fix the cause, and the next attempt succeeds."
           runbook_url: docs/errors/node/undo-fails.md
 
       - alert: CremaDataDamaged
@@ -55,7 +55,7 @@ groups:
             and min_over_time(crema_outbox_depth[10m]) > max_over_time(crema_outbox_depth[10m] offset 15m)
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} messages wait for {{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, more and more"
+          summary: "{{ $value }} messages wait for {{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}, and the backlog is growing"
           description: "`crema outbox` says why they wait. At runtime.outboxMax, requests that would add to them are refused."
           runbook_url: docs/stuck.md#which-messages-wait
 
@@ -93,15 +93,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} could not handle a message"
-          description: "`crema deadletters list` shows the error. Repair the cause, then replay the message."
+          description: "`crema deadletters list` shows the error. Fix the cause, then replay the message."
           runbook_url: docs/errors/node/dead-letters.md
 
       - alert: CremaContextRestarts
         expr: increase(crema_restarts_total[15m]) > 5
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} fails again and again"
-          description: "`crema supervisors` shows who fails, and why. If it goes on, the node stops."
+          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} fails repeatedly"
+          description: "`crema supervisors` shows which actor fails, and why. If the failures continue, the node stops."
           runbook_url: docs/errors/node/restart-intensity.md
 
       - alert: CremaCircuitOpen
@@ -109,8 +109,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is not asked any more, as it failed too often"
-          description: Requests that need it get 503. /actuator/circuitbreakers says why the circuit opened. It closes by itself once calls succeed.
+          summary: "{{ $labels.context }} on {{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} has an open circuit breaker"
+          description: Requests that need it get 503. /actuator/circuitbreakers says why the circuit opened. It closes automatically once calls succeed.
           runbook_url: docs/stuck.md#requests-are-refused
 
       - alert: CremaViewsNotCopied
@@ -119,7 +119,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot copy its views to PostgreSQL"
-          description: The node's log has the database's words. Orders and pages go on, and the copy takes up where it was.
+          description: The node's log has the database's error. The node keeps serving, and the copy resumes from its last position.
           runbook_url: docs/postgresql.md#when-the-database-is-slow-or-away
 
       - alert: CremaDiskSlow
@@ -130,7 +130,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow, and all changes wait for it"
-          description: Look for what else writes to this disk, and whether it fails. Otherwise it is too slow for so many changes.
+          description: Check whether other processes write to this disk, and whether it is failing. Otherwise it is too slow for this write load.
           runbook_url: docs/errors/node/slow-disk.md
 
       - alert: CremaClusterHasNoLeader
@@ -161,5 +161,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is more than a minute behind the other nodes"
-          description: Its disk, its processors or its network are too slow. While it is behind, the cluster may not survive the loss of another node.
+          description: The node's disk, CPU or network is too slow. While it is behind, the cluster may not survive the loss of another node.
           runbook_url: docs/cluster.md#what-may-happen

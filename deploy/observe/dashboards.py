@@ -33,16 +33,16 @@ BY_CONTEXT = ("system", "context")
 STATES = {0: ("closed", "green"), 1: ("open", "red"), 2: ("half open", "orange")}
 LEADS = {0: ("no leader", "red"), 1: ("has a leader", "green")}
 STATUS = "Requests by status", "reqps", {"{{status}}": rate("crema_http_requests_total", "status")}
-ANSWER_TIME = "Time to answer", "s", quantiles("crema_http_request_seconds")
-COMMIT_TIME = "Time of a commit", "s", quantiles("crema_journal_commit_seconds")
-OUTBOX = "Durable messages that wait", "short", {CONTEXT: gauge("crema_outbox_depth", *BY_CONTEXT)}
+ANSWER_TIME = "Response time", "s", quantiles("crema_http_request_seconds")
+COMMIT_TIME = "Commit duration", "s", quantiles("crema_journal_commit_seconds")
+OUTBOX = "Waiting durable messages", "short", {CONTEXT: gauge("crema_outbox_depth", *BY_CONTEXT)}
 
 # Of each dashboard: its title, its counts of what must be 0, and its panels: title, unit, {legend: expression}, and the names of states.
 DASHBOARDS = {
     "overview": ("Crema", {
         "Nodes down": "count(up) - sum(up)",
         "Books broken": "sum(crema_books_broken)",
-        "Undos that fail": "sum(crema_undos_failing)",
+        "Failing undos": "sum(crema_undos_failing)",
         "Damaged values": "sum(crema_damaged_values)",
         "Circuits open": "sum(crema_bulkhead_state > bool 0)",
         "New dead letters": "sum(increase(crema_dead_letters_total[$__range]))",
@@ -57,18 +57,18 @@ DASHBOARDS = {
         ("Failed requests by path", "reqps",
          {"{{status}} {{method}} {{route}}": rate('crema_http_requests_total{status=~"0|5.."}', "status", "method", "route")}),
         ANSWER_TIME,
-        ("Time to answer by path, p99", "s",
+        ("Response time by path, p99", "s",
          {"{{route}}": f"histogram_quantile(0.99, {rate('crema_http_request_seconds_bucket', 'le', 'route')})"}),
-        ("Under way", "short", {
+        ("In flight", "short", {
             "requests": "sum(crema_http_requests_in_flight)",
             "connections": "sum(crema_http_connections)",
             "event streams": "sum(crema_http_event_streams)",
         }),
-        ("Refused or given up", "reqps", {
-            "beyond the rate limit": rate("crema_http_rate_limited_total"),
-            "connection beyond the limit": rate("crema_http_connections_refused_total"),
-            "not a request": rate("crema_http_bad_requests_total"),
-            "too slow: {{what}}": rate("crema_http_timeouts_total", "what"),
+        ("Rejected or timed out", "reqps", {
+            "rate limited": rate("crema_http_rate_limited_total"),
+            "connection limit": rate("crema_http_connections_refused_total"),
+            "malformed request": rate("crema_http_bad_requests_total"),
+            "timeout: {{what}}": rate("crema_http_timeouts_total", "what"),
         }),
     ]),
     "contexts": ("Crema: contexts", {}, [
@@ -76,7 +76,7 @@ DASHBOARDS = {
         ("Messages in mailboxes", "short", {CONTEXT: gauge("crema_mailbox_depth", *BY_CONTEXT)}),
         ("Circuit breakers", "short", {CONTEXT: "max by (system, context) (crema_bulkhead_state)"}, STATES),
         ("Asks refused, timed out or failed", "reqps", {CONTEXT: rate('crema_bulkhead_calls_total{result!="answered"}', *BY_CONTEXT)}),
-        ("Asks that wait for a place in the bulkhead", "short", {CONTEXT: gauge("crema_bulkhead_queued", *BY_CONTEXT)}),
+        ("Asks queued in the bulkhead", "short", {CONTEXT: gauge("crema_bulkhead_queued", *BY_CONTEXT)}),
         ("Restarts", "short", {CONTEXT: increase("crema_restarts_total", *BY_CONTEXT)}),
         ("Dead letters", "short", {CONTEXT: increase("crema_dead_letters_total", *BY_CONTEXT)}),
         ("Notifications", "short", {
@@ -86,11 +86,11 @@ DASHBOARDS = {
     ]),
     "journal": ("Crema: journal", {}, [
         COMMIT_TIME,
-        ("Appends in a commit", "short", quantiles("crema_journal_batch_records")),
+        ("Appends per commit", "short", quantiles("crema_journal_batch_records")),
         ("Commits", "ops", {"{{instance}} {{system}}": rate("crema_journal_commit_seconds_count", "instance", "system")}),
-        ("Appends that wait for a commit", "short", {"{{instance}} {{system}}": gauge("crema_journal_queue", "instance", "system")}),
-        ("Not in the data file yet", "bytes", {"{{instance}} {{system}}": gauge("crema_store_memory_bytes", "instance", "system")}),
-        ("Share of the time that commits were slowed down", "percentunit",
+        ("Queued appends", "short", {"{{instance}} {{system}}": gauge("crema_journal_queue", "instance", "system")}),
+        ("Unflushed data", "bytes", {"{{instance}} {{system}}": gauge("crema_store_memory_bytes", "instance", "system")}),
+        ("Commit throttling", "percentunit",
          {"{{instance}} {{system}}": "max by (instance, system) (rate(crema_store_commits_waited_seconds_total[$__rate_interval]))"}),
     ]),
     "cluster": ("Crema: cluster", {}, [
@@ -99,8 +99,8 @@ DASHBOARDS = {
         ("Terms, by shard", "short", {"{{job}} {{shard}}": "max by (job, shard) (crema_cluster_term)"}),
         ("Log entries behind, in a node's worst shard", "short",
          {"{{instance}}": "max by (instance) (max by (job, shard) (crema_cluster_applied) - on (job, shard) group_right () crema_cluster_applied)"}),
-        ("Other nodes in reach", "short", {"{{instance}}": "min by (instance) (crema_cluster_links_up)"}),
-        ("Processors' time taken", "percentunit", {"{{instance}}": "max by (instance) (crema_cluster_load)"}),
+        ("Reachable peers", "short", {"{{instance}}": "min by (instance) (crema_cluster_links_up)"}),
+        ("CPU usage", "percentunit", {"{{instance}}": "max by (instance) (crema_cluster_load)"}),
     ]),
 }
 

@@ -18,7 +18,7 @@ struct sockets : std::enable_shared_from_this<sockets> {
   sockets(const listener_settings& settings, feed::event_feed& events, const http::engine& beside, telemetry::metrics& metrics)
       : http_server(beside),
         shared{settings, events, beside.systems.people, beside.audit.get(), http::wall_clock},
-        open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka's clients")) {}
+        open_gauge(metrics.make_gauge("crema_kafka_connections", "Open connections of Kafka clients")) {}
   void accept();
   void run() {
     while (!io.stopped()) try {
@@ -48,8 +48,7 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void start() {
-    if (owner_.open.size() >= owner_.shared.settings.connections_max)
-      return refuse("As many connections are open as kafka.connectionsMax allows.");
+    if (owner_.open.size() >= owner_.shared.settings.connections_max) return refuse("The limit kafka.connectionsMax is reached.");
     owner_.open.insert(shared_from_this());
     owner_.open_gauge.add(1);
     close_after(limits().request_read_timeout_ms);  // until it is let in, nothing prolongs this

@@ -71,7 +71,7 @@ std::string judge(request& r) {
   const auto verdict = by_token ? r.at.people.admit(r.from->token, shown.now) : r.at.people.admit(shown);
   const auto* const refused = std::get_if<http::problem>(&verdict);
   r.who = refused != nullptr ? nullptr : std::get<http::person_ptr>(verdict);
-  return refused != nullptr ? "The token or API key does not count. " + refused->detail : "";
+  return refused != nullptr ? "The token or API key is not valid. " + refused->detail : "";
 }
 
 void sasl_handshake(const request_ptr& r) {
@@ -280,7 +280,7 @@ void create_topics(const request_ptr& r) {
     topics.push_back(
         {{"name", t["name"]},
          {"error_code", is_there ? error::topic_already_exists : error::policy_violation},
-         {"error_message", is_there ? "The topic is there already."
+         {"error_message", is_there ? "The topic already exists."
                                     : "Crema's topics are its systems and contexts; the setting kafka.aliases gives them more names."}});
   }
   r->answer({{"topics", std::move(topics)}});
@@ -393,8 +393,8 @@ result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entri
 void require_address_space() {
   if (!crema_kafka_can_reserve())
     throw std::runtime_error(
-        "kafka.listen needs 2 TiB of address space, which is no memory: lift the limit (ulimit -v, LimitAS), and set vm.overcommit_memory "
-        "to 0 or 1");
+        "kafka.listen needs 2 TiB of address space (not memory): lift the limit (ulimit -v, LimitAS), and set vm.overcommit_memory to 0 or "
+        "1");
 }
 
 std::string text_at(const tree& in, const char* name) { return in.at(name).is_null() ? std::string() : in.at(name).get<std::string>(); }
@@ -424,7 +424,7 @@ void note_refusal(const request& r, unsigned status, const std::string& what) {
   if (r.at.audit == nullptr) return;
   const auto who = r.who ? identity::name_of(*r.who) : std::string();
   if (!r.at.audit->note({r.at.wall_clock().ms, who, r.from->host, r.name, "kafka:" + what, status, {}}))
-    r.warn("The audit log cannot be written; look at the disk.");
+    r.warn("The audit log cannot be written; check the disk.");
 }
 
 named_topic find_topic(const request& r, const std::string& name) {
@@ -454,7 +454,7 @@ void handle(const request_ptr& r, std::string_view frame) {
   }
   if (!is_known && !k->is_for_everybody) {
     note_refusal(*r, 401, {});
-    return r->warn("It has no token or API key that counts; set sasl.mechanism to PLAIN or OAUTHBEARER.");
+    return r->warn("It has no valid token or API key; set sasl.mechanism to PLAIN or OAUTHBEARER.");
   }
   auto decoded = decode(message_kind::request, frame, r->at.settings.request_entries_max);
   if (!decoded) return r->warn(std::string(k->name) + " cannot be read: " + decoded.why().detail);

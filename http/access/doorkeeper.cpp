@@ -133,7 +133,7 @@ std::optional<problem> check_csrf(const request& r) {
   if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
   if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
   if (r.crema_page == "1") return std::nullopt;
-  return not_allowed("A page that changes something sends the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
+  return not_allowed("To make a change, a page must send the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
 }
 
 cross_origin::cross_origin(const server_settings& settings)
@@ -189,7 +189,7 @@ std::optional<problem> management_guard::refuse(const request& r) const {
     if (brings(r, *required)) return std::nullopt;
     return unauthorized("A valid bearer token is needed.");
   }
-  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another one");
+  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another machine");
   if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
   if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
   if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
@@ -228,7 +228,7 @@ std::variant<person_ptr, problem> doorkeeper::admit(const request& r) const {
 std::variant<person_ptr, problem> doorkeeper::admit(std::string_view token, timestamp now) const {
   const auto now_s = now.ms / 1000;
   if (machines_ && identity::is_api_key(token)) return admitted(machines_->judge_key(token, now_s));
-  return admitted(judge_ ? judge_->judge(std::string(token), now_s) : identity::verdict{nullptr, "It is no API key."});
+  return admitted(judge_ ? judge_->judge(std::string(token), now_s) : identity::verdict{nullptr, "It is not an API key."});
 }
 
 void doorkeeper::sign_out(std::string_view token, timestamp now) {
@@ -243,7 +243,7 @@ std::variant<doorkeeper::issued, problem> doorkeeper::choose(const issuer_client
   if (auto v = judge_->judge(given.access, now_s); v.who) return issued{given.access, std::move(v.who)};
   auto v = judge_->judge(given.id, now_s);
   if (v.who) return issued{given.id, std::move(v.who)};
-  return not_allowed("You have signed in, but the issuer's tokens do not count here: " + v.refused);
+  return not_allowed("You have signed in, but the issuer's tokens are not accepted here: " + v.refused);
 }
 
 // One that is wrong keeps nobody else's from being read.

@@ -26,7 +26,7 @@ inline constexpr std::string_view session_cookie = "crema-session", attempt_cook
 inline constexpr std::size_t cookie_bytes_max = 4096;  ///< name and value: a browser drops longer ones without a word
 
 inline constexpr std::string_view too_long_for_a_cookie =
-    "it is longer than what a browser keeps (4 KiB). Ask for one that says less; a program can send it as it is.";
+    "it exceeds a browser's cookie limit (4 KiB). Request a token with fewer claims; programs can send it unchanged.";
 
 /// The value of a cookie that was sent; empty: there is none.
 std::string_view cookie_value(const request& r, std::string_view name) noexcept;

@@ -35,7 +35,7 @@ bool is_plain_url(std::string_view text) {
 }
 
 problem no_answer(const std::string& url, const std::string& why) {
-  telemetry::log(telemetry::level::warn, "nobody can sign in at the issuer", {{"url", url}, {"why", why}});
+  telemetry::log(telemetry::level::warn, "sign-in at the issuer is unavailable", {{"url", url}, {"why", why}});
   return {problem_code::issuer_away, {}, {}, 5000};
 }
 
@@ -48,7 +48,7 @@ void issuer_client::find_endpoint(const char* name, const taker<std::string>& do
     if (!a.trouble.empty()) return done(no_answer(url, a.trouble));
     const auto said = json_or_discarded(a.body);
     if (a.status != 200 || !said.is_object()) return done(no_answer(url, "status " + std::to_string(a.status) + ", or no JSON"));
-    if (identity::text_at(said, "issuer") != self->url_) return done(no_answer(url, "it is of another issuer than security.issuer"));
+    if (identity::text_at(said, "issuer") != self->url_) return done(no_answer(url, "its issuer differs from security.issuer"));
     auto endpoint = identity::text_at(said, name);
     if (!is_plain_url(endpoint)) return done(no_answer(url, std::string("it has no ") + name));
     done(std::move(endpoint));
@@ -91,7 +91,7 @@ void issuer_client::redeem(const std::string& code, const identity::sign_in_atte
         const auto why = said.is_object() ? identity::text_at(said, "error") : std::string();
         telemetry::log(telemetry::level::warn, "the issuer refused a code",
                        {{"url", url}, {"status", std::to_string(a.status)}, {"why", why}});
-        return done(unauthorized("The issuer does not accept this code, which counts once. Sign in again."));
+        return done(unauthorized("The issuer does not accept this code, which is valid only once. Sign in again."));
       }
       done(tokens{identity::text_at(said, "id_token"), identity::text_at(said, "access_token")});
     });

@@ -75,14 +75,15 @@ problem bad_request(std::string detail) { return {problem_code::bad_request, std
 
 std::optional<problem> check_framing(const request& r, bool chunked) {
   if (!r.has_transfer_encoding) return std::nullopt;
-  if (r.version < 11) return bad_request("Transfer-Encoding: HTTP/1.0 does not know it.");
+  if (r.version < 11) return bad_request("Transfer-Encoding: HTTP/1.0 does not support it.");
   std::string_view rest = r.transfer_encoding;
   unsigned codings = 0;
   while (!rest.empty()) {
     const auto coding = take(rest, ',');
     if (coding.empty()) continue;
     ++codings;
-    if (!equal_ignoring_case(coding, "chunked")) return problem{problem_code::not_implemented, "Transfer-Encoding: only chunked is known."};
+    if (!equal_ignoring_case(coding, "chunked"))
+      return problem{problem_code::not_implemented, "Transfer-Encoding: only chunked is supported."};
   }
   if (codings != 1 || !chunked) return bad_request("Transfer-Encoding: chunked is expected, once.");
   return std::nullopt;
@@ -96,9 +97,9 @@ bool could_be_host(std::string_view text) noexcept {
 
 std::optional<problem> check_host(const request& r) {
   if (r.host_count > 1) return bad_request("There is more than one Host.");
-  if (r.host_count == 0 && r.version >= 11) return bad_request("There is no Host, which HTTP/1.1 asks for.");
+  if (r.host_count == 0 && r.version >= 11) return bad_request("There is no Host, which HTTP/1.1 requires.");
   if (!r.host.empty() && !is_authority(r.host) && !could_be_host(r.host))
-    return bad_request("Host: a host, with a port or without, is expected.");
+    return bad_request("Host: a host, with an optional port, is expected.");
   return std::nullopt;
 }
 
@@ -111,7 +112,7 @@ std::optional<problem> take_authority(request& r) {
   const auto begin = scheme_end + 3;
   const auto end = std::min(r.target.find_first_of("/?#", begin), r.target.size());
   const auto authority = r.target.substr(begin, end - begin);
-  if (!is_authority(authority)) return bad_request("The request target names no host that can be understood.");
+  if (!is_authority(authority)) return bad_request("The request target has no valid host.");
   r.host = authority;
   r.target.erase(0, end);
   if (!r.target.starts_with('/')) r.target.insert(0, 1, '/');

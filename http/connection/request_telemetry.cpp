@@ -63,15 +63,15 @@ bool trace_sampler::take(std::uint64_t dice, std::uint32_t now_s) noexcept {
 request_telemetry::request_telemetry(const server_settings& settings, const router& systems, const address_list& trusted,
                                      identity::audit_log* audit, telemetry::metrics& metrics)
     : connections(metrics.make_gauge("crema_http_connections", "Open connections")),
-      in_flight(metrics.make_gauge("crema_http_requests_in_flight", "Requests that wait for an answer")),
+      in_flight(metrics.make_gauge("crema_http_requests_in_flight", "Requests in flight")),
       streams(metrics.make_gauge("crema_http_event_streams", "Open event streams")),
-      timeouts_read(metrics.make_counter("crema_http_timeouts_total", "Time limits that were passed", {{"what", "read"}})),
-      timeouts_write(metrics.make_counter("crema_http_timeouts_total", "Time limits that were passed", {{"what", "write"}})),
-      timeouts_answer(metrics.make_counter("crema_http_timeouts_total", "Time limits that were passed", {{"what", "answer"}})),
+      timeouts_read(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "read"}})),
+      timeouts_write(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "write"}})),
+      timeouts_answer(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "answer"}})),
       bad_requests(
-          metrics.make_counter("crema_http_bad_requests_total", "Bytes that were not a request, or beyond a limit of the protocol")),
-      refused_connections(metrics.make_counter("crema_http_connections_refused_total", "Connections beyond the limit")),
-      rate_limited(metrics.make_counter("crema_http_rate_limited_total", "Requests beyond the rate limit")),
+          metrics.make_counter("crema_http_bad_requests_total", "Malformed requests, and requests that exceeded a protocol limit")),
+      refused_connections(metrics.make_counter("crema_http_connections_refused_total", "Connections refused by the connection limit")),
+      rate_limited(metrics.make_counter("crema_http_rate_limited_total", "Rate-limited requests")),
       systems_(systems),
       trusted_(trusted),
       audit_(audit),
@@ -147,8 +147,9 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
   auto& r = routes_[route];
   std::call_once(r.once, [&] {
     r.cells = std::make_unique<cell[]>(method_count * std::size(statuses));
-    r.seconds = metrics_.make_histogram("crema_http_request_seconds", "From a request's last byte to the last byte of its answer",
-                                        telemetry::latency_bounds(), {{"route", systems_.templates()[route]}});
+    r.seconds =
+        metrics_.make_histogram("crema_http_request_seconds", "Time from the last byte of a request to the last byte of its response",
+                                telemetry::latency_bounds(), {{"route", systems_.templates()[route]}});
   });
   auto& c = r.cells[static_cast<std::size_t>(m) * std::size(statuses) + index_of_status(status)];
   std::call_once(c.once, [&] {
@@ -171,7 +172,7 @@ void request_telemetry::note_for_audit(const answered_request& a, const std::opt
   std::string room;
   const auto target = without_searched_values(a.r.target, room).substr(0, audited_target_max);
   const identity::audit_entry entry{a.r.now.ms, who, client_address(a.r, trusted_), name_of(a.r.verb), target, a.status, trace};
-  if (!audit_->note(entry)) telemetry::log(telemetry::level::error, "the audit log cannot be written; look at the disk", {});
+  if (!audit_->note(entry)) telemetry::log(telemetry::level::error, "the audit log cannot be written; check the disk", {});
 }
 
 }  // namespace crema::http

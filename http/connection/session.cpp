@@ -48,7 +48,7 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
 }
 
 problem too_many_open(std::size_t open_max) {
-  auto detail = "You have " + std::to_string(open_max) + " requests and event streams open, which is the most. Wait until one ends.";
+  auto detail = "You have " + std::to_string(open_max) + " requests and event streams open, which is the maximum. Wait until one ends.";
   return {problem_code::too_many_requests, std::move(detail), {}, 1000};
 }
 
@@ -212,7 +212,7 @@ bool session::header_complete() {
   if (auto p = check_header(request_, parser_->chunked())) return protocol_error(std::move(*p)), false;
   if (request_.expect.empty()) return true;
   if (!equal_ignoring_case(request_.expect, "100-continue"))
-    return protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is known."}), false;
+    return protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is supported."}), false;
   if (request_.version < 11 || parser_->is_done() || buffer_.size() > 0) return true;
   write_continue();
   return false;
@@ -281,7 +281,7 @@ void session::look_up_device(const device_key& key) {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   const auto go_on = [this](const auto& find) {
-    if (at_->door.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; ask again."), request_));
+    if (at_->door.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; try again."), request_));
     try {
       request_.device = find();
     } catch (const std::exception& e) { return answer_waiting(failed(e)); }
@@ -389,7 +389,7 @@ void session::carry_out(action a) {
   }
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
   if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
-    return write(render(problem{problem_code::overloaded, "Too many requests wait for their answers.", {}, 1000}, request_));
+    return write(render(problem{problem_code::overloaded, "Too many requests are in flight.", {}, 1000}, request_));
   counted_ = true;
   engine_->recorder.in_flight.add(1);
   begin_waiting();

@@ -36,7 +36,7 @@ std::optional<problem> refuse_media(const request& r) {
   if (is_json(r.content_type)) return std::nullopt;
   p.detail = "Content-Type: application/json in UTF-8 is expected.";
   if (is_json_patch(r.content_type))
-    p.detail = "A JSON Patch is not carried out; send the fields that change, as application/merge-patch+json.";
+    p.detail = "JSON Patch is not supported; send the fields that change, as application/merge-patch+json.";
   p.headers = r.verb == method::patch ? accept_patch : "Accept: application/json, application/hal+json\r\n";
   return p;
 }
@@ -47,7 +47,7 @@ problem unknown_status(const resource_entry& entry, const std::string& status) {
     if (v.on == verb::patch && !v.status.empty()) allowed.push_back(v.status);
   std::string listed;
   for (const auto name : allowed) listed.append(listed.empty() ? "'" : ", '").append(name).append("'");
-  return invalid_field("status", "'" + status + "' cannot be asked for; allowed: " + listed + "." + did_you_mean(status, allowed));
+  return invalid_field("status", "'" + status + "' cannot be requested; allowed: " + listed + "." + did_you_mean(status, allowed));
 }
 
 // Which command a PATCH body stands for.
@@ -57,13 +57,13 @@ std::variant<const verb_declaration*, problem> choose_patch(const resource_entry
       std::ranges::any_of(entry.declared->verbs, [](const auto& v) { return v.on == verb::patch && !v.status.empty(); });
   const auto status = body.find("status");
   if (status != body.end() && !status->is_null() && has_transitions) {
-    if (!status->is_string()) return problem{problem_code::malformed_body, "status: a text is expected.", "status"};
+    if (!status->is_string()) return problem{problem_code::malformed_body, "status: a string is expected.", "status"};
     const auto& wanted = status->get_ref<const std::string&>();
     if (const auto* found = wanted.empty() ? nullptr : entry.find(verb::patch, wanted)) return found;
     if (plain == nullptr) return unknown_status(entry, wanted);
   }
   if (plain != nullptr) return plain;
-  return invalid_field("status", "this resource changes by its status, and the body has none.");
+  return invalid_field("status", "this resource is changed by setting its status, which the body lacks.");
 }
 
 // A member that is null counts as left out: some clients send every member of the resource.
@@ -189,7 +189,7 @@ std::optional<problem> take_if_none_match(const site& s, const resource_entry& e
   if (!tags) return unreadable_tags("If-None-Match");
   const auto present = s.door.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
-  if (tags->any) return problem{problem_code::stale, "The resource is there, and If-None-Match says that it must not be."};
+  if (tags->any) return problem{problem_code::stale, "The resource exists, but If-None-Match requires that it does not."};
   const auto versions = versions_in(*tags, true, s.history_for(*command.id));
   if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
   if (!command.expected_version) command.expected_version = present->version;
@@ -202,7 +202,7 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
   const auto sent = body.find("id");
   if (sent == body.end() || sent->is_null() || command.find("id") != nullptr || entry.declared->row->find("id") != nullptr)
     return std::nullopt;
-  if (!id) return invalid_field("id", "a new resource gets its id here; leave it out, or send null.");
+  if (!id) return invalid_field("id", "the server assigns the id; leave it out, or send null.");
   const bool same = sent->is_string() ? parse_id(sent->get_ref<const std::string&>()) == id
                                       : sent->is_number_integer() && *sent > 0 && sent->get<std::uint64_t>() == *id;
   if (same) return std::nullopt;
@@ -235,7 +235,7 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   command.read_only = std::move(made->second);
   if (const auto& read_only_fields = command.read_only.fields; !command.id && !read_only_fields.empty())
     return invalid_field(row.fields[read_only_fields.front()].name,
-                         "this field is read-only, and a new resource gets it here; leave it out, or send null.");
+                         "this field is read-only, and the server assigns it; leave it out, or send null.");
   if (auto p = take_idempotency_key(r, body, command)) return p;
   // Behind the key, whose fingerprint must not change with a setting or a version.
   auto canonical = s.door.system().formats.canonical(std::move(command.command));
@@ -282,13 +282,13 @@ std::string why_unmet(const request& r, std::uint64_t present, std::string_view 
   if (match && !match->any && !names_present(match, false)) {
     if (names_present(match, true))
       return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak one never matches. A proxy that compresses "
-             "answers makes it weak. Send the version alone: " +
+             "responses makes it weak. Send the version alone: " +
              version + ".";
     if (versions_in(*match, true, history).empty())
-      return "If-Match: no ETag in it is one of this resource, whose version is " + version + ". Read the resource, and send its ETag.";
+      return "If-Match: no ETag matches this resource, whose version is " + version + ". Read the resource, and send its ETag.";
     return {};
   }
-  return names_present(parse_tags(r.if_none_match), true) ? "If-None-Match excludes the present version, " + version + "." : "";
+  return names_present(parse_tags(r.if_none_match), true) ? "If-None-Match excludes the current version, " + version + "." : "";
 }
 
 problem why_refused(const site& s, const request& r, const ask_plan& plan, const rejection& why) {

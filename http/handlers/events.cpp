@@ -38,7 +38,7 @@ std::optional<place> parse_place(std::string_view text) {
   return p;
 }
 
-constexpr std::string_view place_expected = "an offset is expected, alone or behind its history and a hyphen.";
+constexpr std::string_view place_expected = "an offset is expected, optionally prefixed with its history id and a hyphen.";
 
 // The end of the shard that is furthest. The merged stream ends with the slowest one, but an aggregate's events and the topics do not.
 std::uint64_t furthest_end(const front_door& door) {
@@ -52,16 +52,17 @@ std::uint64_t furthest_end(const front_door& door) {
 std::optional<problem> check_place(const front_door& door, const request& r, const place& from, std::uint64_t first_wanted) {
   const auto present = std::string(door.history());
   if (!present.empty() && !from.history.empty() && from.history != present)
-    return problem{problem_code::place_lost, "The offset is of the history " + std::string(from.history) + ", and this is the history " +
-                                                 present + ": the data were restored or recovered, or are others. Begin anew."};
+    return problem{problem_code::place_lost, "The offset belongs to history " + std::string(from.history) +
+                                                 ", but the current history is " + present +
+                                                 ": the data was restored, recovered or replaced. Read again from the start."};
   const auto next = furthest_end(door);
   if (first_wanted <= next && !present.empty()) return std::nullopt;
   if (present.empty() || (door.may_lag() && r.crema_read == "local"))
     return to_problem(rejection::stopped("This node does not have the offset " + std::to_string(from.offset) +
-                                         " yet; ask again, or without Crema-Read: local."));
-  return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is ahead of the end of the history " + present +
-                                               ", where the next one is " + std::to_string(next) +
-                                               ": it is of another history. Begin anew."};
+                                         " yet; try again, or without Crema-Read: local."));
+  return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is beyond the end of history " + present +
+                                               ", whose next offset is " + std::to_string(next) +
+                                               ": it belongs to another history. Read again from the start."};
 }
 
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
@@ -127,7 +128,7 @@ class feed_answer {
  public:
   explicit feed_answer(std::function<void(make_response)> done) : done_(std::move(done)) {}
   ~feed_answer() {
-    if (done_) refuse({rejection_kind::stopped, "The events could not be read; ask again.", {}, 1000});
+    if (done_) refuse({rejection_kind::stopped, "The events could not be read; try again.", {}, 1000});
   }
   void give(response made) {
     std::exchange(done_, nullptr)([made = std::move(made)](const request&) { return made; });
@@ -205,8 +206,8 @@ std::optional<problem> read_bounded(const uri& target, const char* name, std::ui
 std::optional<problem> read_batch_request(const site& s, const call& c, feed::batch_request& wanted) {
   for (const auto* const name : {"from", "follow", "type", "id"})
     if (c.target.parameter(name) != nullptr)
-      return bad_parameter(name, "a group gets all events of a system or a context, from where it stands; leave this out.");
-  if (!c.r.last_event_id.empty()) return bad_parameter("Last-Event-ID", "the node keeps a group's place; leave this out.");
+      return bad_parameter(name, "a group gets all events of a system or a context, from its committed offsets; leave this out.");
+  if (!c.r.last_event_id.empty()) return bad_parameter("Last-Event-ID", "the node stores a group's offsets; leave this out.");
   wanted.group_name = *c.target.parameter("group");
   if (!is_usable_name(wanted.group_name)) return bad_parameter("group", name_expected);
   const auto* const reader = c.target.parameter("member");
@@ -306,7 +307,7 @@ action answer_history_of(const site& s, const call_ptr& c, const resource_entry&
 }
 
 action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
-  if (entry.context == nullptr) return not_found(c->r, "A view's rows cause nothing; ask for the trace of the aggregate that they show.");
+  if (entry.context == nullptr) return not_found(c->r, "A view's rows have no trace; ask for the trace of the aggregate that they show.");
   if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
@@ -330,11 +331,11 @@ action acknowledge_batch(const site& s, const call_ptr& c) {
   if (!is_usable_name(name)) return render(invalid_field("group", name_expected), c->r);
   const auto receipt = feed::parse_receipt(identity::text_at(std::get<json>(parsed), "receipt"), s.topics->topics());
   if (!receipt || receipt->of->system != system_in_feed(s))
-    return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, as it came."), c->r);
+    return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, unchanged."), c->r);
   if (const auto p = refuse_events(s, *c, receipt->of->context)) return render(*p, c->r);
   if (!s.door.history().empty() && receipt->history != s.door.history())
     return render(
-        problem{problem_code::place_lost, "The receipt is of another history: the data were restored or recovered. Take a new batch."},
+        problem{problem_code::place_lost, "The receipt belongs to another history: the data was restored or recovered. Fetch a new batch."},
         c->r);
   return acknowledgement(s, c->r, name, *receipt);
 }

@@ -102,8 +102,7 @@ operation_plan ask_each_shard(front_door& door, node_request asked, std::functio
         lock.unlock();
         done([all, combine](const request& now) { return combine(all->answers, now); });
       };
-      others.is_unavailable() ? take(rejection::stopped("No node that leads can be reached; ask again."))
-                              : others.ask_leader(of_shard, take);
+      others.is_unavailable() ? take(rejection::stopped("No leader can be reached; try again.")) : others.ask_leader(of_shard, take);
     }
   }};
 }
@@ -136,8 +135,7 @@ operation_plan ask_for_fault(const site& s, node_request asked) {
 
 // A clock is that of the actors that run here.
 result<json> add_where_this_node_leads(front_door& door, const json& fields) {
-  result<json> added(
-      rejection::conflict("This node leads no shard, so this fault would strike nothing; send it to a node that leads one."));
+  result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
   for (std::size_t shard = 0; shard < count_shards(door); ++shard)
     if (!door.shard(shard).others()->lead()) added = door.shard(shard).add_fault(fields);
   return added;
@@ -199,7 +197,7 @@ action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& pat
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(
         bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
-                                   " is expected, as each shard has faults and dead letters of its own. Their lists tell the shard."),
+                                   " is expected, as each shard has faults and dead letters of its own. Their lists show the shard."),
         r);
   if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
@@ -258,9 +256,9 @@ void answer_node(const site& s, const node_request& asked, const std::function<v
     else if (const auto* ready = std::get_if<response>(&todo.what))
       tell(*ready);
     else
-      tell(not_found(*r, "Nodes do not ask each other for this."));
+      tell(not_found(*r, "This request cannot be forwarded between nodes."));
   } catch (const query_refused& e) { tell(render(e.why(), *r)); } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "what another node asked failed", {{"what", e.what()}, {"target", asked.target}});
+    telemetry::log(telemetry::level::error, "a request from another node failed", {{"what", e.what()}, {"target", asked.target}});
     tell(render(problem{problem_code::internal, {}}, *r));
   }
 }

@@ -96,7 +96,7 @@ response pages::answer(const request& r, std::span<const std::string> below, con
   const auto name = joined(below);
   if (const auto found = files_.find(name); found != files_.end() && name != index_name) return send(found->second, r);
   // A script of an older build must not be answered with a page.
-  if (name != index_name && !type_of(name).empty()) return missing("The pages have no such file; load them anew.");
+  if (name != index_name && !type_of(name).empty()) return missing("The pages have no such file; reload the page.");
   return {200, html, with_prefix(index_, prefix), std::string(guarding_lines)};
 }
 

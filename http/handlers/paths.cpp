@@ -121,7 +121,8 @@ action inspect(const site& s, const call_ptr& c) { return json_document(s.shard(
 
 action answer_cluster(const site& s, const call_ptr& c) {
   const auto document = s.door.cluster_status();
-  return document.is_null() ? not_found(c->r, "This node stands alone; cluster.node makes it one of several.") : json_document(document);
+  return document.is_null() ? not_found(c->r, "This node is standalone; set cluster.node to run it in a cluster.")
+                            : json_document(document);
 }
 
 action answer_waiting(const site& s, const call_ptr& c, nlohmann::json (shard_operations::*waiting)(std::optional<std::uint16_t>) const) {
@@ -156,7 +157,7 @@ action answer_figures(const site& s, const call_ptr& c) {
   auto last = std::optional<std::uint64_t>(history::points_max);
   if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
   if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
-  if (s.history == nullptr) return not_found(c->r, "No figures are kept here.");
+  if (s.history == nullptr) return not_found(c->r, "This node records no time series.");
   return background_plan{[kept = s.history, n = *last] {
     const auto h = kept->last(n);
     return json_document({{"stepSeconds", history::step.count()}, {"to", utc_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
@@ -286,21 +287,21 @@ constexpr std::array all{
     fixed_path{"/actuator/health/readiness", probe, read_only, answer_health},
     fixed_path{"/actuator/info", is_operation | for_managers, read_only, answer_info, "Version and system", "info"},
     fixed_path{"/actuator/prometheus", is_operation | above_systems, read_only, answer_metrics},
-    fixed_path{"/actuator/history", is_operation, read_only, answer_figures, "The last hour of this node's figures", "history"},
-    fixed_path{"/actuator/settings", management, read_only, answer_settings, "What this node is set to. No secret is shown", "setting[]"},
-    fixed_path{"/actuator/permissions", is_operation, read_only, answer_permissions, "Which role may do what", "permissions"},
+    fixed_path{"/actuator/history", is_operation, read_only, answer_figures, "Time series of this node's metrics for the last hour", "history"},
+    fixed_path{"/actuator/settings", management, read_only, answer_settings, "This node's settings, with secrets masked", "setting[]"},
+    fixed_path{"/actuator/permissions", is_operation, read_only, answer_permissions, "The permissions of each role", "permissions"},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "Bulkheads and their circuits", "circuitBreakers"},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
-    fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "What must agree, and whether it does", "books"},
+    fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
     fixed_path{"/actuator/holds", asked_of_leader, read_only, answer_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
-    fixed_path{"/actuator/outbox", asked_of_leader, read_only, answer_outbox, "Durable messages that nobody has consumed", "outbox"},
+    fixed_path{"/actuator/outbox", asked_of_leader, read_only, answer_outbox, "Durable messages not yet consumed", "outbox"},
     fixed_path{"/actuator/calls", asked_of_leader, read_only, answer_calls, "External services, and their calls that have no result yet", "calls"},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},
     fixed_path{"/actuator/traces", is_operation, read_only, answer_traces, "Recent spans", "spans"},
     fixed_path{"/actuator/traces/{id}", is_operation, read_only, answer_traces, "The spans of one trace", "spans"},
-    fixed_path{"/actuator/cluster", is_operation, read_only, answer_cluster, "The nodes that serve the system together", "cluster"},
+    fixed_path{"/actuator/cluster", is_operation, read_only, answer_cluster, "The nodes of the cluster", "cluster"},
     fixed_path{"/actuator/groups", is_operation, read_only, answer_groups, "Consumer groups, with their members and their lag", "consumerGroup[]"},
-    fixed_path{"/actuator/kafka", is_operation, read_only, answer_kafka, "Where Kafka's clients reach this node, and its topics", "kafkaListener"},
+    fixed_path{"/actuator/kafka", is_operation, read_only, answer_kafka, "This node's Kafka address and topics", "kafkaListener"},
 
     fixed_path{"/actuator/cluster/{node}", managed_by_leader, "DELETE, OPTIONS", change_node},
     fixed_path{"/actuator/cluster/{node}/{change}", managed_by_leader, "POST, OPTIONS", change_node},

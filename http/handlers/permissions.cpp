@@ -65,7 +65,7 @@ std::optional<problem> let_in(const site& s, call& c, path_trait traits) {
   if (auto refused = identify(s, c)) return refused;
   if (!is_operation || c.who->has(identity::operator_role)) return std::nullopt;
   if (has(traits, path_trait::for_managers) && c.who->has(identity::manager)) return std::nullopt;
-  return not_allowed("Only an operator may look here.");
+  return not_allowed("Only an operator may access this endpoint.");
 }
 
 std::optional<problem> refuse_guest(const site& s, const call& c) {
@@ -117,7 +117,7 @@ std::optional<problem> refuse_reading(const site& s, const call& c, const resour
       std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && !f.is_index && std::ranges::count(f.fields, own) > 0; });
   const auto search =
       can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
-  return not_allowed("You may read only what is yours: " + search + "ask for one by its number.");
+  return not_allowed("You may read only your own resources: " + search + "request one by its number.");
 }
 
 std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context) {

@@ -207,7 +207,7 @@ action router::route_above(const request& r) const {
   const auto& table = all_.front().table;
   const auto* const path = table.find_fixed(target->segments);
   if (path == nullptr || !has(path->traits, path_trait::above_systems))
-    return not_found(r, "There is no such path above the systems; GET / lists them.");
+    return not_found(r, "There is no such path outside the system prefixes; GET / lists them.");
   auto refused = refuse_method(r, path->allow);
   return on_route(table.id_of(*path), refused ? std::move(*refused) : answer_above(r, target->segments));
 }

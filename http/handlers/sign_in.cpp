@@ -88,7 +88,7 @@ action sign_in_by_link(const site& s, const request& r, const std::string& text)
   // Otherwise a manager who tries out a link would lose her own session.
   if (r.device) return render(problem{problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
   const std::string history(s.door.history());
-  if (history.empty()) return render(rejection::stopped("This node is starting; ask again."), r);
+  if (history.empty()) return render(rejection::stopped("This node is starting; try again."), r);
   const auto token = std::string(device_key::token_prefix) + std::to_string(link->id) + "." + identity::random_secret("for a device");
   const auto key = device_key::of_token(token).value();
   const auto command =
@@ -151,7 +151,7 @@ response sign_out(const site& s, const request& r) {
 constexpr std::string_view callback = "/session/callback";
 
 problem no_issuer() {
-  return {problem_code::not_found, "Nobody signs in at an issuer here (security.clientId is not set). POST /session takes a token."};
+  return {problem_code::not_found, "Sign-in at an issuer is not configured (security.clientId is not set). POST /session takes a token."};
 }
 
 // Pages of this node only: no other host, no other path by way of "..", and nothing that a cookie or a header could not carry.
@@ -228,10 +228,10 @@ action end_at_issuer(const site& s, const call_ptr& c) {
   const auto attempt = sign_in_attempt::read(cookie_value(r, attempt_cookie), r.now.ms / 1000);
   const auto *const state = c->target.parameter("state"), *const code = c->target.parameter("code");
   if (!attempt || !leads_to_a_page(attempt->then()) || state == nullptr || *state != attempt->state())
-    return refuse("This sign-in did not begin in this browser, or ten minutes ago. Begin again.");
-  if (!s.people.use(*attempt, r.now)) return refuse("This sign-in has ended already. Begin again.");
-  if (const auto* const error = c->target.parameter("error")) return refuse("The issuer has let nobody in: " + *error + ".");
-  if (code == nullptr) return refuse("The issuer sent no code. Begin again.");
+    return refuse("This sign-in did not start in this browser, or is more than ten minutes old. Sign in again.");
+  if (!s.people.use(*attempt, r.now)) return refuse("This sign-in has already ended. Sign in again.");
+  if (const auto* const error = c->target.parameter("error")) return refuse("The issuer denied the sign-in: " + *error + ".");
+  if (code == nullptr) return refuse("The issuer sent no code. Sign in again.");
   return operation_plan{[&s, issuer, attempt = *attempt, code = *code, back = s.base(r) + std::string(callback)](const auto& done) {
     issuer->redeem(code, attempt, back, [&s, done, attempt](const std::variant<issuer_client::tokens, problem>& got) {
       done([&s, got, attempt](const request& now) { return end_attempt(s, take_issued(s, now, got, attempt), now); });

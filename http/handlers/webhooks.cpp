@@ -48,7 +48,7 @@ webhook_handler::webhook_handler(const system_declaration& system, webhook_parts
   counters_.resize(system.contexts.size());
   for (const auto& c : system.contexts)
     for (std::size_t i = 0; c.service && !c.service->webhooks.empty() && i < result_names.size(); ++i)
-      counters_[c.index][i] = parts_.metrics->make_counter("crema_webhooks_total", "Requests of external services by how they ended",
+      counters_[c.index][i] = parts_.metrics->make_counter("crema_webhooks_total", "Webhook requests from external services, by result",
                                                            {{"service", c.name}, {"result", result_names[i]}});
 }
 
@@ -86,7 +86,7 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
 action webhook_handler::plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const {
   const auto* const receiver = s.door.system().receiver_of(verdict.command.type());
   if (receiver == nullptr)
-    throw std::logic_error("nobody handles '" + std::string(verdict.command.type().name) + "', the command of " + entry.declared->path);
+    throw std::logic_error("no context handles '" + std::string(verdict.command.type().name) + "', the command of " + entry.declared->path);
   const bool is_fact = verdict.is == webhook_verdict::kind::accepted;
   if (const auto* const f = is_fact ? nullptr : field_with_bad_text(verdict.command)) {
     const auto why = "The text for '" + std::string(f->name) + "' is too long, or is not UTF-8.";

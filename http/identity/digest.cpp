@@ -30,7 +30,7 @@ std::string digest_bytes_of(std::string_view text) {
 std::string random_secret(const std::string& purpose) {
   std::array<char, 32> bytes{};
   if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size()) != 1)
-    throw std::runtime_error("there is no randomness " + purpose);
+    throw std::runtime_error("cannot generate random bytes " + purpose);
   return to_hex({bytes.data(), bytes.size()});
 }
 

@@ -25,7 +25,7 @@ json read_entries(const std::filesystem::path& file) {
   auto all = json_or_discarded(std::string(std::istreambuf_iterator<char>(in), {}));
   if (!all.is_object() || !all.contains("machines") || !all["machines"].is_array())
     throw std::invalid_argument(file.string() +
-                                with_program_name(" is no list of machines: {\"machines\": […]} is expected; crema key makes one"));
+                                with_program_name(" is not a list of machines: {\"machines\": […]} is expected; crema key makes one"));
   return std::move(all["machines"]);
 }
 
@@ -40,9 +40,9 @@ std::string mark_of(const json& entry) {
   const auto key = text_at(entry, "key"), certificate = text_at(entry, "certificate");
   if (key.empty() == certificate.empty()) throw std::invalid_argument("needs either a key or a certificate");
   if (!key.empty() && !is_digest(key))
-    throw std::invalid_argument(with_program_name("has a key that is no digest (sha256:…); crema key makes one"));
+    throw std::invalid_argument(with_program_name("has a key that is not a digest (sha256:…); crema key makes one"));
   if (entry.contains("exp") && !time_at(entry, "exp"))
-    throw std::invalid_argument("has an end (exp) that is no number of seconds since 1970");
+    throw std::invalid_argument("has an expiry (exp) that is not a number of seconds since 1970");
   return key.empty() ? "certificate:" + certificate : key;
 }
 
@@ -56,7 +56,7 @@ std::unordered_map<std::string, std::shared_ptr<const person>> machines_in(json 
       auto mark = mark_of(entry);
       const auto until_s = time_at(entry, "exp").value_or(std::numeric_limits<std::int64_t>::max());
       if (!found.emplace(std::move(mark), make_person(std::move(entry), "roles", until_s)).second)
-        throw std::invalid_argument("is known by the same key or certificate as one before it");
+        throw std::invalid_argument("has the same key or certificate as an earlier machine");
     }
   } catch (const std::invalid_argument& e) {
     throw std::invalid_argument("machine " + std::to_string(number) + " of " + file.string() + " " + e.what());
@@ -113,11 +113,11 @@ verdict machine_list::judge(const std::string& known_by, std::int64_t now_s, con
 }
 
 verdict machine_list::judge_key(std::string_view key, std::int64_t now_s) const {
-  return judge(std::string(digest_begin) + digest_of(key), now_s, "The API key is not known here.");
+  return judge(std::string(digest_begin) + digest_of(key), now_s, "The API key is unknown.");
 }
 
 verdict machine_list::judge_certificate(const std::string& name, std::int64_t now_s) const {
-  return judge("certificate:" + name, now_s, "The certificate is nobody's who is known here.");
+  return judge("certificate:" + name, now_s, "The certificate does not belong to a registered machine.");
 }
 
 }  // namespace crema::identity

@@ -180,7 +180,7 @@ verdict token_judge::judge(const std::string& token, std::int64_t now_s) const {
   if (auto why = why_not_now(*v.who, now_s); !why.empty()) return {nullptr, std::move(why)};
   if (!is_new) return v;
   const std::lock_guard lock(mutex_);
-  if (revoked_.has(signed_text(token))) return {nullptr, "Whose token it is has signed out."};
+  if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
   if (seen_.size() >= seen_max) seen_.clear();
   if (keys_ == known) seen_.emplace(token, v.who);
   return v;
@@ -194,7 +194,7 @@ verdict token_judge::judge_id_token(const std::string& token, const std::string&
   auto v = check(token, *known, client_id);
   if (!v.who) return v;
   if (auto why = why_not_now(*v.who, now_s); !why.empty()) return {nullptr, std::move(why)};
-  if (text_at(v.who->claims, "nonce") != nonce) return {nullptr, "The token answers another sign-in."};
+  if (text_at(v.who->claims, "nonce") != nonce) return {nullptr, "The token belongs to another sign-in."};
   return v;
 }
 
@@ -217,22 +217,22 @@ verdict token_judge::check(const std::string& token, const keys& known, const st
   const auto parts = parts_of(token);
   const auto header = parts ? json_or_discarded(decoded(parts->header).value_or("")) : json();
   if (!header.is_object()) return {nullptr, "It is not a signed token (JWT)."};
-  if (header.contains("crit")) return {nullptr, "The token has conditions (crit) that are not known here."};
+  if (header.contains("crit")) return {nullptr, "The token has unsupported critical headers (crit)."};
   const auto algorithm = text_at(header, "alg"), id = text_at(header, "kid");
   const auto type = key_type_of(algorithm);
-  if (type.empty()) return {nullptr, "The token is signed in a way that does not count; RS256, ES256 and EdDSA do."};
+  if (type.empty()) return {nullptr, "The token's signature algorithm is not supported; use RS256, ES256 or EdDSA."};
   const auto fits = [&](const key& k) {
     return k.type == type && (id.empty() || k.id == id) && (k.algorithm.empty() || k.algorithm == algorithm) &&
            (k.edwards ? is_signed_by(k.edwards.get(), *parts) : is_signed_by(k.is.get(), token));
   };
-  if (std::none_of(known.begin(), known.end(), fits)) return {nullptr, "The token is not signed by a key that is known here."};
+  if (std::none_of(known.begin(), known.end(), fits)) return {nullptr, "The token is not signed by a known key."};
 
   auto claims = json_or_discarded(decoded(parts->claims).value_or(""));
-  if (!claims.is_object()) return {nullptr, "The token says nothing."};
-  if (text_at(claims, "iss") != settings_.issuer) return {nullptr, "The token is of another issuer."};
+  if (!claims.is_object()) return {nullptr, "The token has no claims."};
+  if (text_at(claims, "iss") != settings_.issuer) return {nullptr, "The token is from another issuer."};
   if (!is_for(claims, audience)) return {nullptr, "The token is for another audience."};
   const auto until = time_at(claims, "exp");
-  if (!until) return {nullptr, "The token has no end (exp)."};
+  if (!until) return {nullptr, "The token has no expiry (exp)."};
   return {make_person(std::move(claims), settings_.roles_claim, *until + settings_.leeway_s), {}};
 }
 
@@ -256,7 +256,7 @@ sign_in_attempt::sign_in_attempt(std::string_view secret, std::int64_t until_s, 
     : text_(std::string(secret) + "." + std::to_string(until_s) + "." + std::string(then)), then_(then), until_s_(until_s) {}
 
 sign_in_attempt sign_in_attempt::begin(std::string_view then, std::int64_t now_s) {
-  return {random_secret("to sign in with"), now_s + lasts_s, then};
+  return {random_secret("for the sign-in"), now_s + lasts_s, then};
 }
 
 std::optional<sign_in_attempt> sign_in_attempt::read(std::string_view text, std::int64_t now_s) {

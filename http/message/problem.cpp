@@ -17,48 +17,49 @@ using enum problem_code;
 constexpr auto kinds = std::to_array<problem_kind>({
     {bad_request, "bad-request", 400, "Bad request", "The bytes on the connection are not a valid HTTP/1.0 or HTTP/1.1 request.",
      "Use an HTTP client. Look for a stray character in the target or a header, and for a second Host header. The connection closes after "
-     "this answer."},
+     "this response."},
     {malformed_body, "malformed-body", 400, "Malformed body",
      "The body is not a JSON object in UTF-8, is nested too deeply, or has a field of the wrong type.",
      "Correct the body. If one field is wrong, `field` names it. /profile/{collection} has the schema."},
     {bad_parameter, "bad-parameter", 400, "Bad query parameter", "A query parameter or a conditional header is missing or cannot be read.",
      "Correct the parameter that the detail names. /{collection}/search lists finders with their parameters."},
     {idempotency_key_missing, "idempotency-key-missing", 400, "Idempotency key missing",
-     "This server changes something only for a request that has an Idempotency-Key, and this one has none. Nothing was done.",
+     "This server requires an Idempotency-Key for changes, and the request has none. Nothing was done.",
      "Send an `Idempotency-Key` of 1 to 255 printable ASCII characters: a new one for each new request, and the same one if you repeat a "
      "request. Operators: http.requireIdempotencyKey."},
     {webhook_refused, "webhook-refused", 400, "Webhook refused",
-     "A request of an external service has a wrong or missing signature, or cannot be read. Nothing was recorded.",
+     "A request from an external service has a wrong or missing signature, or cannot be read. Nothing was recorded.",
      "Operators: compare the secret in the service's settings with the one that the service shows, and check the node's clock. A proxy "
      "must not change the body. See docs/external-services.md."},
-    {unauthorized, "unauthorized", 401, "Unauthorized", "The request needs a token. It had none, or one that does not count.",
-     "Send `Authorization: Bearer <token>`. Management: with the value of http.managementToken, or a token of the role "
-     "operator. Operators: security.keysFile, and docs/access.md."},
+    {unauthorized, "unauthorized", 401, "Unauthorized", "The request needs a token, and its token is missing or invalid.",
+     "Send `Authorization: Bearer <token>`. For management, use the value of http.managementToken, or a token with the role operator. "
+     "Operators: security.keysFile, and docs/access.md."},
     {forbidden, "forbidden", 403, "Forbidden",
-     "The token's roles do not allow this. Or a web page sent a change with the cookie of /session, and is of another origin or left out "
-     "`Crema-Page: 1`. Or this is management, no http.managementToken is set, and the request came from "
-     "elsewhere than this machine: another machine, a proxy, a foreign Host, or a web page of another origin.",
-     "Ask for what is yours, or for a role that may do it: /actuator/permissions lists them. Management: from this machine, "
-     "by http://localhost or http://127.0.0.1, or with an http.managementToken."},
-    {not_found, "not-found", 404, "Not found", "There is no such path or no such resource, or it left its collection.",
+     "The token's roles do not allow this. Or a web page sent a change with the cookie of /session, from another origin or without "
+     "`Crema-Page: 1`. Or this is a management request, no http.managementToken is set, and the request was not local: it came from "
+     "another machine, a proxy, a foreign Host, or a web page of another origin.",
+     "Request your own resources, or use a role with the permission: /actuator/permissions lists the roles. Send management requests from "
+     "this machine, to http://localhost or http://127.0.0.1, or use an http.managementToken."},
+    {not_found, "not-found", 404, "Not found",
+     "There is no such path or no such resource, or the resource was removed from its collection.",
      "Check path and id; `/` lists the collections."},
     {method_not_allowed, "method-not-allowed", 405, "Method not allowed", "The resource exists, but does not support this method.",
      "Use one of the methods in the `Allow` header."},
     {request_timeout, "request-timeout", 408, "Request timeout", "The request did not arrive completely within the time limit.",
-     "Send it again, faster. Operators: http.requestReadTimeoutMs. Many of these at once are slow clients or an attack."},
-    {conflict, "conflict", 409, "Conflict", "The present state of the resource does not allow this.",
+     "Send it again, faster. Operators: http.requestReadTimeoutMs. Many of these at once indicate slow clients or an attack."},
+    {conflict, "conflict", 409, "Conflict", "The current state of the resource does not allow this.",
      "Read the resource. The request was not carried out."},
-    {place_lost, "place-lost", 410, "Place lost",
+    {place_lost, "place-lost", 410, "Position lost",
      "The offset belongs to another history (the data was restored or recovered), or lies beyond the end of this one.",
-     "Begin again without `from` and `Last-Event-ID`. What you read before belongs to the other history. `Crema-History` names the present "
-     "one."},
+     "Read again without `from` and `Last-Event-ID`. The events that you read before belong to the other history. `Crema-History` names "
+     "the current history."},
     {stale, "stale", 412, "Precondition failed",
-     "If-Match names another version than the present one, because somebody changed the resource. Or its ETag is weak (`W/\"3-…\"`): such "
-     "a one never matches. Or If-None-Match excludes the present version.",
-     "Read the resource, decide again, and send the new ETag. If it is weak, a proxy has changed it when it compressed the answer: send "
+     "If-Match does not name the current version, because the resource has changed. Or its ETag is weak (`W/\"3-…\"`), and a weak ETag "
+     "never matches. Or If-None-Match excludes the current version.",
+     "Read the resource, decide again, and send the new ETag. If it is weak, a proxy has changed it when it compressed the response: send "
      "the version alone, `\"3\"`."},
     {body_too_large, "body-too-large", 413, "Body too large", "The body is larger than the limit (64 KiB by default).",
-     "Send less. Operators: http.bodyBytesMax."},
+     "Send a smaller body. Operators: http.bodyBytesMax."},
     {uri_too_long, "uri-too-long", 414, "URI too long", "The request target is longer than the limit.",
      "Shorten the query. Operators: http.uriBytesMax."},
     {unsupported_media_type, "unsupported-media-type", 415, "Unsupported media type",
@@ -73,7 +74,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "This Idempotency-Key was already used for another request.",
      "Use a new key of 1 to 255 bytes for each new request, and the old key only to repeat the same request."},
     {too_many_requests, "too-many-requests", 429, "Too many requests",
-     "More requests came than the rate limit of this address, or of this person, allows. Or as many are under way as one may have.",
+     "This address or principal exceeded its rate limit, or its limit of concurrent requests.",
      "Wait as long as Retry-After says. Operators: http.rateLimitPerSecond, security.rateLimits, http.rateLimitBurst and "
      "http.inFlightPerClientMax."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
@@ -89,7 +90,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Repeat the request. Operators: /actuator/supervisors shows what failed and which undos wait; /actuator/deadletters has the "
      "messages."},
     {not_implemented, "not-implemented", 501, "Not implemented", "The body has a transfer coding that this server does not support.",
-     "Send it with a Content-Length, or with `Transfer-Encoding: chunked` and nothing else. The connection closes after this answer."},
+     "Send it with a Content-Length, or with `Transfer-Encoding: chunked` and nothing else. The connection closes after this response."},
     {overloaded, "overloaded", 503, "Overloaded",
      "The request was refused, because a limit is reached, a circuit is open, or a read took too long. Steps that were taken for it are "
      "undone.",
@@ -97,19 +98,18 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. Steps that were taken for the request are undone.",
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
     {being_built, "being-built", 503, "Being built",
-     "The view or finder is new or has changed, and is being built from the stored data. It gives no answer until it is complete. The "
+     "The view or finder is new or has changed, and is being built from the stored data. It cannot be read until it is complete. The "
      "detail has the progress.",
      "Wait as long as Retry-After says, and repeat. Operators: the command `health` lists the builds; docs/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
-     "No answer came within the time limit. The request may have been carried out or not.",
+     "No response arrived within the time limit. The request may or may not have been carried out.",
      "Repeat it with the same Idempotency-Key: then it is carried out only once. Without a key, read the resource first.",
      completion::unknown},
     {partly_done, "partly-done", 503, "Partly done",
      "An operator's request goes to every shard, and only some of them carried it out. The detail names them.",
      "Remove the cause that the detail names, and repeat the request. That is safe for the shards that have carried it out.",
      completion::unknown},
-    {issuer_away, "issuer-away", 503, "The issuer is away",
-     "The issuer of tokens (security.issuer) gave no answer that somebody could sign in with.",
+    {issuer_away, "issuer-away", 503, "Issuer unavailable", "The token issuer (security.issuer) gave no usable response to the sign-in.",
      "Try again, or sign in with a token. Operators: the log says what the issuer answered."},
     {timed_out, "timed-out", 504, "A partner timed out",
      "Another context that this request needs did not answer in time. Steps that were taken for the request are undone.",

@@ -76,7 +76,7 @@ problem to_problem(const rejection& why);
 problem unauthorized(std::string detail, std::string_view more = {});
 /// What a person is told who may not do something. It says nothing of what is there.
 inline problem not_allowed(std::string detail) { return {problem_code::forbidden, std::move(detail)}; }
-inline problem invalid_target() { return {problem_code::bad_request, "The request target is not a valid one."}; }
+inline problem invalid_target() { return {problem_code::bad_request, "The request target is not valid."}; }
 /// The detail begins with the name: "size: a number is expected."
 problem bad_parameter(std::string_view name, std::string_view detail);
 problem invalid_field(std::string_view name, std::string_view detail);

@@ -90,7 +90,7 @@ bool names_state(const tag_list& list, std::string_view tag, std::string_view hi
 
 problem other_state(const tag_list& wanted, const std::string& tag) {
   return {problem_code::stale,
-          "The ETag of what is here is \"" + tag + "\"" + (names_representation(wanted, tag) ? "; a weak one (W/) never matches." : ".")};
+          "The current ETag is \"" + tag + "\"" + (names_representation(wanted, tag) ? "; a weak one (W/) never matches." : ".")};
 }
 
 // Fast rather than small: JSON of rows shrinks to a tenth at either library's lowest level.

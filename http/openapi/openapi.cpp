@@ -37,48 +37,48 @@ json shared_headers() {
   const auto add = [&](const char* name, const json& schema, const char* meaning) { all[name] = described({{"schema", schema}}, meaning); };
   const json count = {{"type", "integer"}, {"minimum", 0}};
   add("traceparent", matching("^00-[0-9a-f]{32}-[0-9a-f]{16}-0[01]$"), "The W3C trace context of this request's handling.");
-  add("ETag", text, "Which representation this is, for If-Match and If-None-Match.");
-  add("Cache-Control", text, "Who may keep this answer.");
-  add("Vary", text, "The headers of a request on which this answer depends.");
-  add("Location", formatted("uri"), "Where the new resource is.");
-  add("Idempotency-Replayed", {{"const", "true"}}, "The first answer under this Idempotency-Key, given again.");
+  add("ETag", text, "The version of this representation, for If-Match and If-None-Match.");
+  add("Cache-Control", text, "The cache policy of this response.");
+  add("Vary", text, "The request headers on which this response depends.");
+  add("Location", formatted("uri"), "The URL of the new resource.");
+  add("Idempotency-Replayed", {{"const", "true"}}, "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their copy of this change yet.");
-  add("Preference-Applied", text, "`wait=` and the seconds for which the answer would have waited at most.");
-  add("Link", text, "Other pages (RFC 8288): first, prev, next and last, as far as they exist.");
+  add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
+  add("Link", text, "Other pages (RFC 8288): first, prev, next and last, if they exist.");
   add("Crema-Stale-Shards", text, "These shards are unavailable: `0, 3`. Their rows are from a copy, which may lack their last changes.");
-  add("Crema-Missing-Shards", text, "The answer lacks the part of these shards, which are unavailable: `0, 3`.");
-  add("Crema-History", text, "Which history the offsets are of; every restore or recovery begins another.");
-  add("Crema-From", text, "Where a stream begins that was asked for `from=end`: the `from` to come back with before any event came.");
-  add("Allow", text, "The methods that this resource takes.");
-  add("Retry-After", count, "After how many seconds to try again.");
-  add("RateLimit-Limit", count, "Requests that may come at once.");
-  add("RateLimit-Remaining", count, "How many of them are left.");
-  add("RateLimit-Reset", count, "In how many seconds all are there again.");
-  add("WWW-Authenticate", {{"const", "Bearer"}}, "Which credentials are asked for.");
+  add("Crema-Missing-Shards", text, "The response lacks the data of these shards, which are unavailable: `0, 3`.");
+  add("Crema-History", text, "The history id of the offsets. Every restore or recovery starts a new history.");
+  add("Crema-From", text, "The start of a stream requested with `from=end`. Use it as `from` to reconnect before the first event.");
+  add("Allow", text, "The methods that this resource supports.");
+  add("Retry-After", count, "Seconds to wait before retrying.");
+  add("RateLimit-Limit", count, "The maximum burst of requests.");
+  add("RateLimit-Remaining", count, "The requests remaining in the quota.");
+  add("RateLimit-Reset", count, "Seconds until the quota is fully restored.");
+  add("WWW-Authenticate", {{"const", "Bearer"}}, "The required authentication scheme.");
   return all;
 }
 
 json shared_parameters(const server_settings& settings) {
   const auto most = std::to_string(settings.page_size_max);
-  const auto how_many = "How many resources a page has; more than " + most + " are " + most + ".";
+  const auto how_many = "The page size. Values above " + most + " are reduced to " + most + ".";
   const auto tag_list = such_as(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
   const json key = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}, {"pattern", "^[!-~]([ -~]*[!-~])?$"}};
   return {
       {"id", parameter("path", "id", true, positive, "The number of the resource.")},
-      {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "Which page, from 0.")},
+      {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "The page number, from 0.")},
       {"size", parameter("query", "size", false, with(positive, "default", settings.page_size_default), how_many)},
       {"cursor", parameter("query", "cursor", false, text, "From a link of the same list, in place of `page`.")},
       {"finderSize", parameter("query", "size", false, with(positive, "default", settings.page_size_max), how_many)},
       {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
       {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
-      {"ifChanged", parameter("header", "If-None-Match", false, such_as(text, "\"1-0\""),
-                              "Only if what would be answered has none of these ETags; else 304.")},
+      {"ifChanged",
+       parameter("header", "If-None-Match", false, such_as(text, "\"1-0\""), "Only if the response has none of these ETags; else 304.")},
       {"PreferPartial", parameter("header", "Prefer", false, such_as(text, "partial"),
                                   "`partial`: leave out the rows of unavailable shards, instead of answering 503.")},
       {"Prefer", parameter("header", "Prefer", false, such_as(text, "wait=5"),
-                           "`wait=5`: while the resource is pending, the answer waits for up to 5 seconds (RFC 7240).")},
+                           "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240).")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,
-                                    "The same key and content give the first answer again, and never do anything a second time.")}};
+                                    "A retry with the same key and content returns the first response, and is not executed again.")}};
 }
 
 json shared_schemas() {
@@ -88,13 +88,13 @@ json shared_schemas() {
                              {"instance", formatted("uri-reference")},
                              {"timestamp", such_as(text, "2021-02-25T04:28:24.716+0000")},
                              {"error", described(text, "The reason phrase of the status.")},
-                             {"message", described(text, "The detail once more.")},
+                             {"message", described(text, "The same text as `detail`.")},
                              {"traceId", trace_id},
-                             {"outcome", described(text, "Of a request that changes something: `not-done` is certain, `unknown` is not.")},
-                             {"field", described(text, "Which field, parameter or header is at fault.")}});
+                             {"outcome", described(text, "For a request that changes something: `not-done` is certain, `unknown` is not.")},
+                             {"field", described(text, "The invalid field, parameter or header.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
-  const auto total = described(at_least(0), "Left out where counting the matches would take long.");
-  return {{"problem", described(problem, "RFC 9457, and what the original services answered with.")},
+  const auto total = described(at_least(0), "Omitted if counting the matches would be slow.");
+  return {{"problem", described(problem, "RFC 9457, plus the error fields of the original services.")},
           {"page", object({{"size", at_least(0)}, {"number", at_least(0)}}, {{"totalElements", total}, {"totalPages", total}})},
           {"link", link_schema()},
           {"links", map_of(schema_ref("link"))},
@@ -103,9 +103,9 @@ json shared_schemas() {
 
 json components(const server_settings& settings) {
   const auto bearer = described({{"type", "http"}, {"scheme", "bearer"}},
-                                "A person's token (security.keysFile), or, for management, that of http.managementToken.");
+                                "A user's token (security.keysFile) or, for management, the value of http.managementToken.");
   const auto cookie = described({{"type", "apiKey"}, {"in", "cookie"}, {"name", session_cookie}},
-                                "Of a browser that has signed in by /session. A change needs the header `Crema-Page: 1`, too.");
+                                "The cookie of a browser that has signed in at /session. A change needs the header `Crema-Page: 1`, too.");
   return {{"schemas", shared_schemas()},
           {"headers", shared_headers()},
           {"parameters", shared_parameters(settings)},
@@ -192,8 +192,8 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
                                 const std::string& prefix, time_form times, const system_settings* own) {
   using nlohmann::json;
   const std::string about = "The " + system.name +
-                            ": collections with their commands, finders and views, the stream of events, and what operators need. "
-                            "Every error is a problem (RFC 9457), and each kind of problem has a page below /problems.";
+                            ": collections with their commands, finders and views, the stream of events, and management endpoints. Every "
+                            "error is a problem (RFC 9457), and each kind of problem has a page below /problems.";
   json document = {{"openapi", "3.1.0"},
                    {"info", {{"title", "Crema: " + system.name}, {"version", CREMA_VERSION}, {"description", about}}},
                    {"servers", json::array({{{"url", prefix.empty() ? "/" : prefix}, {"description", "This node."}}})},

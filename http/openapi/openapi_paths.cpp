@@ -79,7 +79,7 @@ operation conditional(operation o) {
   o.parameters.push_back(parameter_ref("If-Match"));
   o.parameters.push_back(parameter_ref("ifChanged"));
   for (const auto* name : {"ETag", "Vary"}) o.responses["200"]["headers"][name] = header_ref(name);
-  o.responses["304"] = answer("What would be answered has the ETag that was sent.", nullptr, {"ETag", "Vary"});
+  o.responses["304"] = answer("Not modified: the ETag matches.", nullptr, {"ETag", "Vary"});
   o.problems.push_back(412);
   return o;
 }
@@ -87,15 +87,15 @@ operation conditional(operation o) {
 void add_head_and_options(json& path_item) {
   const auto& get = path_item.at("get");
   const auto summary = get.at("summary").get<std::string>();
-  auto& head = path_item["head"] = described(with(get, "summary", summary + ": the headers only"), "As GET, without the body.");
+  auto& head = path_item["head"] = described(with(get, "summary", summary + ": the headers only"), "Like GET, without the body.");
   auto& options = path_item["options"] = {
-      {"tags", get.at("tags")}, {"summary", summary + ": the methods"}, {"description", "Which methods this resource takes."}};
-  options["responses"]["200"] = answer("Nothing but headers.", nullptr, {"Allow"});
+      {"tags", get.at("tags")}, {"summary", summary + ": the methods"}, {"description", "The methods that this resource supports."}};
+  options["responses"]["200"] = answer("Headers only.", nullptr, {"Allow"});
   for (auto& [status, response] : head["responses"].items()) {
     response.erase("content");
     if (!response.contains("$ref")) continue;
     if (status != "422") options["responses"][status] = response;
-    response = {{"description", "As of GET, without the body."}};
+    response = {{"description", "The response to GET, without the body."}};
   }
 }
 
@@ -110,13 +110,12 @@ operation page_operation(const resource_declaration& r, const std::string& summa
   for (const auto& f : r.row->fields)
     if (!f.hidden && !f.has_parts()) names.append("|").append(f.name);
   const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
-  auto sort =
-      query("sort", such_as(list_of(key), json::array({"created,desc"})),
-            "Fields and a direction. Several count in order. `created,desc` is the newest first; without `sort`, the oldest is first, "
-            "or the least of an indexed field that has a range.");
+  auto sort = query("sort", such_as(list_of(key), json::array({"created,desc"})),
+                    "Fields and a direction. Several values apply in order. `created,desc` sorts newest first. The default is oldest "
+                    "first, or ascending by an indexed field that has a range filter.");
   sort["style"] = "form";
   sort["explode"] = true;
-  auto found = ok("One page, with links to the others. As CSV: all rows, where neither page, size nor cursor is given.",
+  auto found = ok("One page, with links to the others. As CSV: all rows, if neither page, size nor cursor is given.",
                   or_csv(as_hal(r.collection + "Page")));
   found["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   return {
@@ -130,7 +129,8 @@ operation with_filters(operation o, const resource_declaration& r, const finder_
     o.description.append(o.description.empty() ? "" : " ").append("It also takes the filters of /" + r.collection + ".");
     return o;
   }
-  constexpr const char* meanings[] = {"Exactly this.", "More than this.", "At least this.", "Less than this.", "At most this."};
+  constexpr const char* meanings[] = {"Equal to this value.", "Greater than this value.", "Greater than or equal to this value.",
+                                      "Less than this value.", "Less than or equal to this value."};
   for (const auto& filter : filter_parameters(r)) {
     auto schema = parameter_schema(r.row->fields[filter.field]);
     for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
@@ -154,18 +154,19 @@ operation finder_operation(const resource_declaration& r, const finder_declarati
     if (!f.among.empty()) field.literals.clear();
     for (const auto literal : f.among) field.literals.push_back(r.row->fields[at].literals[static_cast<std::size_t>(literal)]);
     const bool most = f.up_to && at == f.fields.back();
-    const auto compared = r.row->fields[at].has_parts() ? "Any `" + f.path(*r.row, i) + "` is exactly this." : "Exactly this.";
-    o.parameters.push_back(parameter("query", field.name, true, parameter_schema(field), most ? "At most this." : compared));
+    const auto compared = r.row->fields[at].has_parts() ? "Any `" + f.path(*r.row, i) + "` equals this value." : "Equal to this value.";
+    o.parameters.push_back(
+        parameter("query", field.name, true, parameter_schema(field), most ? "Less than or equal to this value." : compared));
   }
   if (!f.plain_array) return o;
   o.responses["200"] = answer("One page; the others are in the Link header.", or_csv(as_json(list_of(schema_ref(r.singular)))),
                               {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
-  o.description =
-      "An array: the numbers of what " + (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
+  o.description = "An array: the numeric fields of the rows that " +
+                  (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
-  o.description += ". An `id` is the place in this answer.";
+  o.description += ". An `id` is the position in this response.";
   return o;
 }
 
@@ -196,16 +197,15 @@ operation command_operation(const resource_declaration& r, verb on) {
   }
   o.parameters.push_back(parameter_ref("Idempotency-Key"));
   if (on == verb::create) {
-    o.summary = "A new one of /" + r.collection;
-    o.responses["201"] = answer("It is there, and durable.", as_hal(r.singular), {"ETag", "Location", "Idempotency-Replayed"});
+    o.summary = "Create a resource in /" + r.collection;
+    o.responses["201"] = answer("Created and durable.", as_hal(r.singular), {"ETag", "Location", "Idempotency-Replayed"});
   } else if (on == verb::remove) {
-    o.summary = "Removes or cancels one of /" + r.collection;
+    o.summary = "Remove or cancel a resource in /" + r.collection;
     o.responses["204"] = answer("Done, and durable.", nullptr, {"Idempotency-Replayed"});
   } else {
-    o.summary = (on == verb::patch ? "Changes one of /" : "Replaces one of /") + r.collection;
-    o.description =
-        o.summary + ". A whole representation as it was read may be sent: what cannot be changed is ignored while it is still so.";
-    o.responses["200"] = answer("The resource as it is now, durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+    o.summary = (on == verb::patch ? "Update a resource in /" : "Replace a resource in /") + r.collection;
+    o.description = o.summary + ". You may send the full representation: read-only fields are ignored if they have their current values.";
+    o.responses["200"] = answer("The updated resource. The change is durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
   }
   return o;
 }
@@ -214,11 +214,12 @@ operation command_operation(const resource_declaration& r, verb on) {
 std::string schema_name(const verb_declaration& v) { return std::string(v.command->name) + (v.on == verb::action ? "Action" : ""); }
 
 operation action_operation(const resource_declaration& r, const verb_declaration& v) {
-  operation o{r.collection, "The action " + v.action + " on one of /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
+  operation o{
+      r.collection, "Run the action " + v.action + " on a resource in /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
   o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible.";
   o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
   o.body = body_of(as_json(schema_ref(schema_name(v))));  // required, so that generated clients send its media type
-  o.responses["200"] = answer("The resource as it is now, durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
+  o.responses["200"] = answer("The updated resource. The change is durable.", as_hal(r.singular), {"ETag", "Idempotency-Replayed"});
   return o;
 }
 
@@ -228,8 +229,9 @@ void add_links(json& document, json& created, const std::string& item) {
     if (!document["paths"][item].contains(method)) continue;
     const auto id = operation_id(method, item);
     created["links"][id] = {{"$ref", "#/components/links/" + id}};
-    document["components"]["links"][id] = {
-        {"operationId", id}, {"description", "What was made."}, {"parameters", {{"id", "$response.header.Location#regex:/([0-9]+)$"}}}};
+    document["components"]["links"][id] = {{"operationId", id},
+                                           {"description", "The created resource."},
+                                           {"parameters", {{"id", "$response.header.Location#regex:/([0-9]+)$"}}}};
   }
 }
 
@@ -245,10 +247,10 @@ void add_collection(json& document, const resource_declaration& r, const char* d
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";
-  const auto list = conditional(page_operation(r, "A page of " + all, "size"));
+  const auto list = conditional(page_operation(r, "List " + all, "size"));
   paths[all]["get"] = list;
   paths[item]["parameters"] = json::array({parameter_ref("id")});
-  paths[item]["get"] = conditional({r.collection, "One of " + all, ok("The resource.", as_hal(r.singular)), {404}});
+  paths[item]["get"] = conditional({r.collection, "Get a resource from " + all, ok("The resource.", as_hal(r.singular)), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
   paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));  // too many to repeat for HEAD
@@ -332,11 +334,11 @@ void add_guests(json& document, const resource_declaration& r) {
 }
 
 operation webhook_operation(const std::string& service, bool is_post) {
-  operation o{"webhooks", is_post ? "A webhook of " + service : "Where " + service + " sends a browser back to"};
+  operation o{"webhooks", is_post ? "A webhook of " + service : "The URL to which " + service + " redirects the browser"};
   o.description = o.summary + ". The service defines what it sends; this is not for other clients.";
   o.responses["200"] = answer("It is durable, or nothing had to be done.");
-  o.responses["303"] = answer("A browser is sent on.");
-  o.responses["303"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "To where.");
+  o.responses["303"] = answer("Redirects the browser.");
+  o.responses["303"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");
   if (is_post) o.body = body_of(content("*/*", json::object()));
   o.security = json::array();
   return o;
@@ -359,26 +361,26 @@ json event_schema(const system_declaration& system) {
   auto schema = open_object({{"eventType", event_names(system)},
                              {"timestamp", described(text, "UTC, as 20210119130159.")},
                              {"id", described(number, "The number of the aggregate.")},
-                             {"offset", described(number, "Grows strictly; `from` reads on from here.")},
+                             {"offset", described(number, "Strictly increasing. Use it in `from` to resume reading.")},
                              {"traceId", trace_id},
                              {"context", context_names(system)}});
   schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
-  return described(schema, "What happened, with the fields of the aggregate as it then was.");
+  return described(schema, "An event, with the aggregate's fields at that time.");
 }
 
 operation stream_operation(const std::string& tag, const std::string& summary, unsigned problem, json filters = json::array()) {
   operation o{tag, summary, json::object(), {problem, 410}, std::move(filters)};
-  o.description = summary + ", oldest first: as NDJSON, or as server-sent events where `Accept` names them.";
+  o.description = summary + ", oldest first: as NDJSON, or as server-sent events if `Accept` names them.";
   o.parameters.push_back(query("from", matching("^(end|([0-9a-f]{16}-)?[0-9]{1,18})$"),
-                               "The first offset that is wanted: alone, or behind its history and a hyphen, as the ids of server-sent "
-                               "events are. `end`: only what comes next."));
-  o.parameters.push_back(query(
-      "follow", yes_or_no, "Whether the stream goes on with what happens next; by default server-sent events do, and NDJSON does not."));
+                               "The first offset to read, optionally prefixed with its history id and a hyphen, like the ids of "
+                               "server-sent events. `end`: only new events."));
+  o.parameters.push_back(
+      query("follow", yes_or_no, "Whether the stream continues with new events; by default server-sent events do, and NDJSON does not."));
   o.parameters.push_back(parameter("header", "Last-Event-ID", false, matching("^(([0-9a-f]{16}-)?[0-9]{1,18})?$"),
-                                   "The last offset that was seen; counts before `from`."));
+                                   "The last offset received. Takes precedence over `from`."));
   const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref("event")}};
   const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
-  o.responses["200"] = answer("One event a line.", media, {"Crema-History", "Crema-From"});
+  o.responses["200"] = answer("One event per line.", media, {"Crema-History", "Crema-From"});
   return o;
 }
 
@@ -388,19 +390,19 @@ void add_groups(json& paths, const server_settings& settings) {
   for (const auto& more :
        {query("group", name, "The next batch of this consumer group, as NDJSON. Not together with `from`, `follow`, `type` and `id`."),
         query("member", name, "With `group`: the reader's name, which operators see."),
-        query("size", between(1, settings.page_size_max), "With `group`: so many events at the most; 100 if left out."),
-        query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to the setting feed.waitMaxMs.")})
+        query("size", between(1, settings.page_size_max), "With `group`: the maximum number of events. Default: 100."),
+        query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to the setting feed.waitMsMax.")})
     get["parameters"].push_back(more);
   get["responses"]["200"]["headers"]["Crema-Receipt"] =
-      described({{"schema", text}}, "Of a group's batch that has events: what acknowledges it.");
+      described({{"schema", text}}, "The receipt for acknowledging a consumer group's batch, if the batch has events.");
   operation o{
-      "events", "To acknowledge a batch of a consumer group", {{"204", answer("The group's place is durable.")}}, {409, 410, 415, 422}};
+      "events", "Acknowledge a batch of a consumer group", {{"204", answer("The group's offsets are durable.")}}, {409, 410, 415, 422}};
   o.body = body_of(as_json(open_object({{"group", name}, {"receipt", described(text, "The batch's header Crema-Receipt.")}})));
   paths["/events/acknowledgements"]["post"] = o;
 }
 
 void add_events(json& document, const system_declaration& system, const server_settings& settings) {
-  add_tag(document, "events", "What happened.");
+  add_tag(document, "events", "The event stream.");
   document["components"]["schemas"]["event"] = event_schema(system);
   auto& paths = document["paths"];
   const auto filters = json::array({query("type", event_names(system), "Only events of this type."),
@@ -408,15 +410,15 @@ void add_events(json& document, const system_declaration& system, const server_s
                                     query("id", positive, "Only events of aggregates with this number.")});
   paths["/events"]["get"] = stream_operation("events", "The events of the whole system", 409, filters);
   add_groups(paths, settings);
-  const auto tree = ok("Every conversation in which it took part.", as_json(schema_ref("causalTree")));
+  const auto tree = ok("Every conversation in which the resource took part.", as_json(schema_ref("causalTree")));
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;
     const auto& name = c.resource->collection;
     auto& events = paths["/" + name + "/{id}/events"];
     auto& trace = paths["/" + name + "/{id}/trace"];
     events["parameters"] = trace["parameters"] = json::array({parameter_ref("id")});
-    events["get"] = stream_operation(name, "The events of one of /" + name, 404);
-    trace["get"] = conditional({name, "What led to what, of one of /" + name, tree, {404}});
+    events["get"] = stream_operation(name, "The events of a resource in /" + name, 404);
+    trace["get"] = conditional({name, "The causal tree of a resource in /" + name, tree, {404}});
   }
   for (const auto& v : system.views) {
     const auto& name = v.resource.collection;
@@ -425,21 +427,22 @@ void add_events(json& document, const system_declaration& system, const server_s
     const auto follow = query("follow", yes_or_no, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
     auto& events = paths["/" + name + "/{id}/events"];
     events["parameters"] = json::array({parameter_ref("id")});
-    events["get"] = operation{
-        name, "One of /" + name + ", again whenever it changes", ok("The row, on one line.", media), {404}, json::array({follow})};
+    events["get"] =
+        operation{name, "Watch a row of /" + name + " for changes", ok("The row, on one line.", media), {404}, json::array({follow})};
   }
 }
 
 void add_documents(json& document, const system_declaration& system) {
-  add_tag(document, "documents", "What describes the system.");
+  add_tag(document, "documents", "Descriptions of the API.");
   const auto add = [&](const std::string& path, const std::string& summary, json media) -> json& {
     return document["paths"][path]["get"] = conditional({"documents", summary, ok(summary + ".", std::move(media))});
   };
   add("/", "Links to every collection", as_hal("linksOnly"))["responses"]["302"] =
-      answer("To the pages, where `Accept` prefers HTML.", nullptr, {"Vary"});
+      answer("Redirects to the web UI if `Accept` prefers HTML.", nullptr, {"Vary"});
   add("/profile", "Links to the JSON Schema of every collection", as_hal("linksOnly"));
-  const auto times = query("times", one_of({"rfc3339"}),
-                           "The document for clients that ask for RFC 3339 times, by `times=rfc3339` behind a media type of `Accept`.");
+  const auto times =
+      query("times", one_of({"rfc3339"}),
+            "The document for clients that ask for RFC 3339 times, by `times=rfc3339` as a media type parameter in `Accept`.");
   const auto add_profile = [&](const std::string& name) {
     add("/profile/" + name, "The JSON Schema of /" + name, content("application/schema+json", any_object))["parameters"].push_back(times);
   };
@@ -448,51 +451,51 @@ void add_documents(json& document, const system_declaration& system) {
   for (const auto& v : system.views) add_profile(v.resource.collection);
   add("/openapi.json", "This document", as_json(any_object))["parameters"].push_back(times);
   add("/problems", "The kinds of problems", as_text());
-  add("/problems/{slug}", "What a kind of problem means, and what to do", as_text())["responses"]["404"] = problem_ref(404);
+  add("/problems/{slug}", "The cause and remedy of a problem type", as_text())["responses"]["404"] = problem_ref(404);
 }
 
 json session_schema() {
   const auto own = map_of({{"anyOf", json::array({text, number})}});
-  return object({{"asks", described(yes_or_no, "Whether this node asks who somebody is. If not, there is nothing else.")}},
+  return object({{"asks", described(yes_or_no, "Whether this node requires authentication. If false, the other fields are absent.")}},
                 {{"signedIn", yes_or_no},
                  {"issuer", described(yes_or_no, "Whether /session/sign-in leads to the issuer of tokens.")},
                  {"deviceRoles", described(list_of(text), "With security.devices: the roles that a manager can give to a device.")},
-                 {"tokens", described(yes_or_no, "With security.devices: whether tokens or API keys count, too.")},
+                 {"tokens", described(yes_or_no, "With security.devices: whether tokens or API keys are also accepted.")},
                  {"device", described(number, "The number of this browser in /devices.")},
                  {"name", text},
                  {"roles", list_of(text)},
-                 {"own", described(own, "The fields that tell which rows are the person's own, with their values.")},
-                 {"until", described(formatted("date-time"), "When the token ends. Left out: never.")}});
+                 {"own", described(own, "The fields and values that identify the principal's own rows.")},
+                 {"until", described(formatted("date-time"), "When the token expires. Omitted if it never expires.")}});
 }
 
 void add_session(json& document) {
-  add_tag(document, "session", "How somebody signs in by a browser.");
-  document["components"]["schemas"]["session"] = described(session_schema(), "Who the browser is.");
+  add_tag(document, "session", "Browser sign-in.");
+  document["components"]["schemas"]["session"] = described(session_schema(), "The browser's session.");
   const auto add = [&](const char* path, const char* method, const char* summary, const json& responses, std::vector<unsigned> problems,
                        const json& parameters, const json& body = nullptr) {
     const auto open_to_everybody = json::array();
     document["paths"][path][method] =
         operation{"session", summary, responses, std::move(problems), parameters, body, {}, open_to_everybody};
   };
-  const auto session = ok("Who the browser is.", as_json(schema_ref("session")));
-  const auto from_page =
-      json::array({parameter("header", "Crema-Page", true, {{"const", "1"}},
-                             "What a page of another origin cannot send. Each change that comes with the session's cookie needs it.")});
+  const auto session = ok("The browser's session.", as_json(schema_ref("session")));
+  const auto from_page = json::array({parameter(
+      "header", "Crema-Page", true, {{"const", "1"}},
+      "CSRF protection: a page of another origin cannot send this header. Required for every change that uses the session cookie.")});
   const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
-  const auto link = open_object({{"link", described(text, "What follows # in the one-time link of a device.")}});
-  add("/session", "get", "Who the browser is", session, {}, json::array());
-  add("/session", "post", "To sign in with a token or a link", session, {401, 403, 409, 415, 422, 504}, from_page,
+  const auto link = open_object({{"link", described(text, "The part after # in a device's sign-in link.")}});
+  add("/session", "get", "Get the browser's session", session, {}, json::array());
+  add("/session", "post", "Sign in with a token or a link", session, {401, 403, 409, 415, 422, 504}, from_page,
       body_of(as_json({{"anyOf", json::array({token, link})}})));
-  add("/session", "delete", "To sign out", {{"204", answer("The token does not count here any more. A device is revoked.")}}, {403, 504},
+  add("/session", "delete", "Sign out", {{"204", answer("This node no longer accepts the token. A device is revoked.")}}, {403, 504},
       from_page);
 
-  json redirect = {{"302", answer("The browser goes on.")}};
-  redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "To where.");
-  add("/session/sign-in", "get", "To sign in at the issuer of tokens", redirect, {404},
+  json redirect = {{"302", answer("Redirects the browser.")}};
+  redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");
+  add("/session/sign-in", "get", "Sign in at the token issuer", redirect, {404},
       json::array({query("to", matching("^/ui/[a-z]*$"), "The page to go to afterwards.")}));
-  add("/session/callback", "get", "Where the issuer sends the browser back to", redirect, {401, 403, 404},
-      json::array({query("state", text, "Which attempt to sign in this ends."),
-                   query("code", text, "What the issuer gives a token for, once."), query("error", text, "Why it gives none.")}));
+  add("/session/callback", "get", "The callback from the token issuer", redirect, {401, 403, 404},
+      json::array({query("state", text, "Identifies the sign-in attempt."), query("code", text, "The single-use authorization code."),
+                   query("error", text, "The issuer's error code.")}));
 }
 
 // The same behind the bearer token.
@@ -518,32 +521,32 @@ void add_management(json& paths, const server_settings& settings) {
   const json nothing = {{"204", answer("Done.")}};
 
   for (const std::string action : {"stop", "start"})
-    add("post", "/actuator/contexts/{name}/" + action, "To " + action + " a context", done("It is so.", "contextState"), {404, 409, 415});
-  add("delete", "/actuator/deadletters/{id}", "To drop a dead letter", nothing, {404, 409});
-  add("post", "/actuator/deadletters/{id}/replay", "To send a dead letter again: no ask, and a request only under its key",
-      done("It is on its way.", "replayed"), {404, 409, 415});
-  add("post", "/actuator/calls/retry", "To try all calls that wait for their next try now", nothing, {400, 415});
-  add("post", "/actuator/calls/resume", "To end the pause of calls after a restore", nothing, {400, 415});
-  add("post", "/actuator/calls/{call}/retry", "To try one call now", nothing, {404, 409, 415});
-  add("post", "/actuator/calls/{call}/resolve", "To end a call: with the response that its service gave, or as unknown", nothing,
-      {404, 409, 415, 422}, "callResolution");
+    add("post", "/actuator/contexts/{name}/" + action, "Request to " + action + " a context", done("Done.", "contextState"),
+        {404, 409, 415});
+  add("delete", "/actuator/deadletters/{id}", "Drop a dead letter", nothing, {404, 409});
+  add("post", "/actuator/deadletters/{id}/replay", "Replay a dead letter, except an ask or a request without an idempotency key",
+      done("In transit.", "replayed"), {404, 409, 415});
+  add("post", "/actuator/calls/retry", "Retry all waiting calls now", nothing, {400, 415});
+  add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
+  add("post", "/actuator/calls/{call}/retry", "Retry one call now", nothing, {404, 409, 415});
+  add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
+      "callResolution");
   const std::string node = "/actuator/cluster/{node}";
-  add("delete", node, "To take a node that is gone for good out of the cluster", nothing, {404, 409});
-  add("post", node + "/drain", "To let a node lead no more, and be sent no requests, before it is stopped", nothing, {404, 409, 415});
-  add("post", node + "/add", "To let a drained node do its part again", nothing, {404, 409, 415});
-  add("post", node + "/lead", "To hand the lead to a node", nothing, {404, 409, 415});
-  add("delete", "/actuator/groups/{name}", "To forget a consumer group that has no members", nothing, {404, 409});
-  add("post", "/actuator/backup", "To take a backup, or to bring one up to date", done("The copy is complete.", "backup"), {409, 415, 422},
-      "wantedBackup");
+  add("delete", node, "Remove a permanently lost node from the cluster", nothing, {404, 409});
+  add("post", node + "/drain", "Drain a node of leadership and requests before stopping it", nothing, {404, 409, 415});
+  add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
+  add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
+  add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
+  add("post", "/actuator/backup", "Take or update a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "wantedBackup");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");
-  add("get", "/actuator/faults", "Injected faults", ok("How often each struck.", as_json(list_of(fault))), {404});
-  add("post", "/actuator/faults", "To inject a fault", {{"201", answer("It is on.", as_json(fault), {"Location"})}}, {404, 415, 422},
-      "wantedFault");
-  add("delete", "/actuator/faults", "To remove all faults", done("How many there were.", "removed"), {404});
-  add("get", "/actuator/faults/{id}", "One injected fault", done("How often it struck.", "fault"), {404});
-  add("delete", "/actuator/faults/{id}", "To remove a fault", nothing, {404});
-  add("get", "/makeZombie", "To make the node a zombie", ok("It is one.", as_text()), {});
+  add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});
+  add("post", "/actuator/faults", "Inject a fault", {{"201", answer("The fault is active.", as_json(fault), {"Location"})}},
+      {404, 415, 422}, "wantedFault");
+  add("delete", "/actuator/faults", "Remove all faults", done("The number of removed faults.", "removed"), {404});
+  add("get", "/actuator/faults/{id}", "One injected fault", done("The fault, and how often it fired.", "fault"), {404});
+  add("delete", "/actuator/faults/{id}", "Remove a fault", nothing, {404});
+  add("get", "/makeZombie", "Make the node a zombie", ok("The node is a zombie.", as_text()), {});
 }
 
 operation operator_report(const std::string& summary, json media) { return {"operations", summary, ok(summary + ".", std::move(media))}; }
@@ -555,8 +558,8 @@ operation health_probe(const char* summary, const char* schema) {
 }
 
 void add_operations(json& document, std::span<const fixed_path> rows, const server_settings& settings) {
-  add_tag(document, "operations", "How the node is.");
-  add_tag(document, "management", "What changes the node; see http.managementToken and security.keysFile.");
+  add_tag(document, "operations", "The state of the node.");
+  add_tag(document, "management", "Operations that change the node; see http.managementToken and security.keysFile.");
   document["components"]["schemas"].update(operator_schemas());
   auto& paths = document["paths"];
   for (const auto& row : rows) {
@@ -570,9 +573,9 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
   for (const auto* path : {"/actuator/cluster", "/actuator/traces/{id}"}) paths[path]["get"]["responses"]["404"] = problem_ref(404);
   paths["/actuator/health"]["get"] = health_probe("Health with components", "health");
   paths["/actuator/health/liveness"]["get"] = health_probe("Whether the node has to be restarted", "status");
-  paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node takes requests", "status");
+  paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node accepts requests", "status");
   paths["/actuator/prometheus"]["get"] = operator_report("Metrics", as_text());
-  if (settings.faults_enabled) paths["/isHealthy"]["get"] = operator_report("Whether the node is no zombie", as_text());
+  if (settings.faults_enabled) paths["/isHealthy"]["get"] = operator_report("Whether the node is alive, and not a zombie", as_text());
   add_management(paths, settings);
 }
 
@@ -580,20 +583,21 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
 void add_parameters(json& paths, const system_declaration& system) {
   std::vector<std::string> slugs;
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
-  const auto context = query("context", context_names(system), "Only those of this context.");
-  const auto shard = query("shard", between(0, INT64_MAX),
-                           "Of which shard, where there are several. Left out: all. Needed with the number of a dead letter.");
+  const auto context = query("context", context_names(system), "Only entries of this context.");
+  const auto shard =
+      query("shard", between(0, INT64_MAX), "The shard, if there are several. Default: all. Required with the number of a dead letter.");
   const std::pair<const char*, json> parameters[] = {
-      {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The end of a problem's `type`.")},
-      {"/actuator/history", query("last", with(positive, "default", telemetry::history::points_max), "Only so many of the latest values.")},
+      {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The last segment of a problem's `type`.")},
+      {"/actuator/history",
+       query("last", with(positive, "default", telemetry::history::points_max), "The number of most recent values to return.")},
       {"/actuator/holds", context},
       {"/actuator/outbox", context},
       {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
-      {"/actuator/deadletters/{id}", parameter("path", "id", true, positive, "Which one.")},
-      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "Which one.")},
+      {"/actuator/deadletters/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
+      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
       {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "Its `id` in the list, such as 4711-1.")},
       {"/actuator/deadletters", shard},
       {"/actuator/faults", shard}};
@@ -616,7 +620,7 @@ void add_webhooks(json& document, const system_declaration& system, const system
     for (const auto& w : c.service->webhooks)
       document["paths"][w.path][w.method == "POST" ? "post" : "get"] = webhook_operation(c.name, w.method == "POST");
   }
-  if (!document["paths"].empty()) add_tag(document, "webhooks", "What external services send.");
+  if (!document["paths"].empty()) add_tag(document, "webhooks", "Requests from external services.");
 }
 
 void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings,

@@ -117,7 +117,7 @@ void add_call_schemas(json& all) {
                                   {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized"}, text}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "behind another", "on its way"});
   all["waitingCall"] = object({{{"id", "service", "call", "aggregate", "since"}, text},
-                               {"key", described(text, "The idempotency key that every try sends.")},
+                               {"key", described(text, "The idempotency key that every attempt sends.")},
                                {"ageMs", number},
                                {"state", state}},
                               {{"lastError", text}, {{"tries", "nextTryInMs"}, number}});
@@ -158,25 +158,25 @@ void add_fault_schemas(json& all) {
 }
 
 json history_schema() {
-  const char* const meanings[] = {"Answered requests of customers a second; event streams do not count.",
-                                  "Those of them that were answered with 5xx, a second.",
-                                  "Half of these requests were answered within so many milliseconds.",
-                                  "99 of 100 were.",
-                                  "What a commit took on average.",
-                                  "Events a second.",
-                                  "Messages and records that wait.",
+  const char* const meanings[] = {"Completed customer requests per second, excluding event streams.",
+                                  "Customer requests per second with a 5xx response.",
+                                  "Median latency of these requests, in milliseconds.",
+                                  "99th percentile latency, in milliseconds.",
+                                  "Mean commit duration.",
+                                  "Events per second.",
+                                  "Queued messages and records.",
                                   "Active aggregates.",
-                                  "Restarts a second.",
-                                  "New dead letters a second.",
+                                  "Restarts per second.",
+                                  "New dead letters per second.",
                                   "Memory of the process, in 1,000,000 bytes.",
-                                  "Processor time of the process; 100 is one core."};
+                                  "CPU usage of the process; 100 is one core."};
   static_assert(std::size(meanings) == telemetry::history::names.size());
   const json values = list_of({{"type", {"number", "null"}}, {"format", "double"}});
   std::vector<members> series;
   for (std::size_t i = 0; i < std::size(meanings); ++i) series.emplace_back(telemetry::history::names[i], described(values, meanings[i]));
   return object({{"stepSeconds", number},
                  {"to", described(formatted("date-time"), "When the last value of each series was taken.")},
-                 {"series", described(object(series), "All equally long, the oldest value first; null where nothing is known.")}});
+                 {"series", described(object(series), "All series have the same length, oldest value first. Missing values are null.")}});
 }
 
 json setting_schema() {
@@ -184,7 +184,7 @@ json setting_schema() {
   return object({{{"name", "meaning", "bounds", "origin", "environment"}, text},
                  {"type", one_of({"boolean", "integer", "decimal", "text", "list", "choice"})},
                  {"default", value},
-                 {"value", described(value, "Of a secret: asterisks.")},
+                 {"value", described(value, "Secrets are shown as asterisks.")},
                  {{"secret", "restart", "fixedAtCreation"}, yes_or_no}},
                 {{{"min", "max"}, number}, {"unit", text}, {{"choices", "alsoFrom"}, list_of(text)}});
 }
@@ -200,7 +200,7 @@ void add_book_schemas(json& all) {
       {status, {{"upTo", "behind", "pendingSeconds"}, number}, {"at", {{"type", {"string", "null"}}}}, {"books", several("countedBook")}});
   all["books"] = such_as(books, json_or_throw(R"({
     "status": "pending", "upTo": 60, "at": "2021-02-25T04:28:24.716Z", "behind": 0, "pendingSeconds": 60,
-    "books": [{"name": "drinks", "says": "Each order that stands has its drink.", "status": "pending",
+    "books": [{"name": "drinks", "says": "Each valid order has a drink.", "status": "pending",
                "left": {"name": "orders", "sum": 12}, "right": {"name": "drinks", "sum": 11}, "open": 1, "broken": 0,
                "differences": [{"of": "order/17", "left": 1, "right": 0, "since": "2021-02-25T04:28:24.716Z", "status": "pending"}]}]})"));
 }
@@ -211,11 +211,11 @@ void add_group_schemas(json& all) {
   all["consumerGroup"] = object({{"name", text},
                                  {"state", one_of({"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"})},
                                  {"generation", number},
-                                 {"lag", described(number, "Events that it has not committed.")},
+                                 {"lag", described(number, "Events that the group has not committed.")},
                                  {"members", several("groupMember")},
                                  {"partitions", several("groupPartition")}});
   all["kafkaListener"] = object({{"address", described(text, "Empty: kafka.listen is not set.")},
-                                 {"node", described(text, "Its name in the cluster. Empty: it stands alone.")},
+                                 {"node", described(text, "The node's name in the cluster. Empty for a standalone node.")},
                                  {"leads", described(list_of(number), "The shards that this node leads.")},
                                  {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});
 }
@@ -228,9 +228,9 @@ json operator_schemas() {
   all["info"] = object({{{"name", "version", "system"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", yes_or_no}, {"collections", map_of(several("permission"))}});
-  all["wantedBackup"] = all["backup"] = open_object(
-      {{"directory", described(not_empty, "A new or empty one; of an incremental backup, an earlier one.")}},
-      {{"incremental", described(with(yes_or_no, "default", false), "Only what came since is added to the backup that is there.")}});
+  all["wantedBackup"] = all["backup"] =
+      open_object({{"directory", described(not_empty, "A new or empty directory or, for an incremental backup, an earlier backup.")}},
+                  {{"incremental", described(with(yes_or_no, "default", false), "Adds only the newer changes to the existing backup.")}});
   add_trace_schemas(all);
   add_supervision_schemas(all);
   add_context_schemas(all);

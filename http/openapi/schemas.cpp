@@ -164,7 +164,7 @@ json sent_property(const field_spec& f, bool may_be_null) {
   if (f.kind == field_kind::record) add_sent(property, f.parts);
   if (f.kind == field_kind::list) property["items"] = sent_property(f.parts.front(), f.parts.front().nullable);
   if (may_be_null) add_null(property);
-  if (f.kind == field_kind::decimal) describe(property, "At most six places behind the point.");
+  if (f.kind == field_kind::decimal) describe(property, "At most six decimal places.");
   for (const auto other : f.aliases) describe(property, "May be sent as `" + std::string(other) + "` too.");
   return property;
 }
@@ -236,10 +236,10 @@ json body_schema(const resource_declaration& r, const verb_declaration& v, time_
     auto& property = properties[name] = shown;
     add_null(property);
     property["readOnly"] = true;
-    describe(property, v.on == verb::create ? "A new resource gets it here: null." : "What was read, or null: it is not changed.");
+    describe(property, v.on == verb::create ? "Assigned by the server; send null." : "Read-only: send the current value or null.");
   }
   for (const auto* name : {"_links", "_embedded"})
-    properties[name] = {{"type", {"object", "null"}}, {"readOnly", true}, {"description", "As it was read; ignored."}};
+    properties[name] = {{"type", {"object", "null"}}, {"readOnly", true}, {"description", "Ignored in requests."}};
   if (auto example = example_body(v); !example.is_null()) schema["examples"] = json::array({std::move(example)});
   return schema;
 }

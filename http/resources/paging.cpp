@@ -195,7 +195,7 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
     if (name == "sort")
       why = add_sort_keys(text, *resource.row, p.sort);
     else if (target.parameter(name) != &text)
-      why = malformed(name, name + ": it is there several times; give it once.");
+      why = malformed(name, name + ": this parameter is repeated; give it once.");
     else if (std::ranges::count(others, name) == 0)
       why = add_filter(name, text, resource, others, p.filters);
     if (why) return std::move(*why);

@@ -112,7 +112,7 @@ std::string allow_lines(std::string_view allow) {
 
 problem method_not_allowed(const request& r, std::string_view allow) {
   problem p{problem_code::method_not_allowed,
-            std::string(r.verb == method::other ? "This method" : name_of(r.verb)) + " is not possible here."};
+            std::string(r.verb == method::other ? "This method" : name_of(r.verb)) + " is not allowed here."};
   p.headers = allow_lines(allow);
   return p;
 }

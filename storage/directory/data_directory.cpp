@@ -75,7 +75,7 @@ int opened(const fs::path& path, int flags, const char* right) {
   const int file = open_private(path, flags);
   if (file < 0)
     throw storage_error(storage_errc::io, "Cannot open " + path.string() + ": " + std::strerror(errno) +
-                                              "; give crema's user the right to " + right + " there.");
+                                              "; give crema's user permission to " + right + " there.");
   return file;
 }
 
@@ -102,17 +102,16 @@ std::optional<directory_contents> read_contents(const fs::path& directory) {
   std::ifstream in(path);
   if (!in) {
     if (errno == ENOENT || errno == ENOTDIR) return std::nullopt;
-    throw storage_error(storage_errc::io, "Cannot read " + path.string() + ": " + std::strerror(errno) + "; look at who may read it.");
+    throw storage_error(storage_errc::io, "Cannot read " + path.string() + ": " + std::strerror(errno) + "; check its permissions.");
   }
   directory_contents c;
   std::size_t lines = 0;
   for (std::string line; std::getline(in, line); ++lines) {
     const auto space = line.find(' ');
     if (space == std::string::npos || !take_line(c, std::string_view(line).substr(0, space), std::string_view(line).substr(space + 1)))
-      refuse_format("the file " + path.string() + " cannot be understood ('" + line +
-                    "'); use the crema that wrote it, or restore a backup");
+      refuse_format("the file " + path.string() + " cannot be parsed ('" + line + "'); use the crema that wrote it, or restore a backup");
   }
-  if (lines < 2) refuse_format("the file " + path.string() + " is cut short; where data.mdb beside it is sound, remove this file");
+  if (lines < 2) refuse_format("the file " + path.string() + " is truncated; if data.mdb next to it is intact, remove this file");
   return c;
 }
 

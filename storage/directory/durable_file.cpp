@@ -73,7 +73,7 @@ bool read_at(int file, std::uint64_t from, std::size_t bytes_max, std::string& i
 void refuse_file(std::string_view doing, const fs::path& path, int why) {
   throw storage_error(
       why == ENOSPC || why == EDQUOT ? storage_errc::full : storage_errc::io,
-      "Cannot " + std::string(doing) + " " + path.string() + ": " + std::strerror(why) + "; look at the disk and who may write there.");
+      "Cannot " + std::string(doing) + " " + path.string() + ": " + std::strerror(why) + "; check the disk and the write permissions.");
 }
 
 void sync_path(const fs::path& path) {
@@ -87,7 +87,7 @@ void make_private_directories(const fs::path& directory) {
   const auto above = parent_of(directory);
   make_private_directories(above);
   if (mkdir(directory.c_str(), private_directory_mode) != 0 && !(errno == EEXIST && fs::is_directory(directory)))
-    throw storage_error(storage_errc::io, "Cannot make the data directory " + directory.string() + ": " + std::strerror(errno) +
+    throw storage_error(storage_errc::io, "Cannot create the data directory " + directory.string() + ": " + std::strerror(errno) +
                                               "; choose one that crema's user may write.");
   sync_path(above);
 }

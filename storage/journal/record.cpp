@@ -372,7 +372,7 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
   d.attempts = static_cast<std::uint32_t>(in.varint());
   d.at.ms = static_cast<std::int64_t>(in.varint());
   const auto was = in.byte();
-  if (was > static_cast<std::uint8_t>(letter_kind::ask)) throw decode_error("a dead letter is of no known kind");
+  if (was > static_cast<std::uint8_t>(letter_kind::ask)) throw decode_error("a dead letter is of an unknown kind");
   d.was = static_cast<letter_kind>(was);
   if (d.was == letter_kind::request) read_request(in, d);
   return d;

@@ -137,7 +137,7 @@ block_reader::block_reader(std::uint64_t first, std::string_view value) : first_
   switch (value.front()) {
     case plain: rest_ = wire::reader(content); break;
     case zstd: rest_ = wire::reader(unpack(first, content, unpacked_)); break;
-    default: refuse(first, "it is of no known kind");
+    default: refuse(first, "it is of an unknown kind");
   }
   try {
     checksum_ = rest_.fixed64();

@@ -33,15 +33,14 @@ namespace fs = std::filesystem;
 
 std::string advice(storage_errc code) {
   switch (code) {
-    case storage_errc::full: return "make room on the disk";
-    case storage_errc::io:
-      return with_program_name("look at the disk and the kernel's log, then restart crema: it recovers from what is on disk");
+    case storage_errc::full: return "free disk space";
+    case storage_errc::io: return with_program_name("check the disk and the kernel's log, then restart crema: it recovers from disk");
     case storage_errc::locked: return "stop the other process";
     case storage_errc::corrupt: return "restore a backup, or fetch the data from a replica";
     case storage_errc::format: return with_program_name("point crema at a directory that it made, or use the version that made it");
     case storage_errc::stopped:
-    case storage_errc::expired: return "begin again";
-    case storage_errc::outdated: return "make a whole copy";
+    case storage_errc::expired: return "try again";
+    case storage_errc::outdated: return "make a full copy";
     case storage_errc::unsupported: return "stay within the store's limits, or raise them";
   }
   return "";
@@ -77,7 +76,7 @@ void require_room(int file, std::uint64_t bytes, const fs::path& directory, cons
                       "The copy takes about " + std::to_string(limits.bytes_expected >> 20U) + " MiB, and the disk of " +
                           directory.string() + " has " + std::to_string(free >> 20U) + " MiB free, of which " +
                           std::to_string(limits.leave_bytes >> 20U) +
-                          " MiB stay (data.reserveBytes and data.preallocateBytes); make room, or choose another disk.");
+                          " MiB are reserved (data.reserveBytes and data.preallocateBytes); free disk space, or choose another disk.");
 }
 
 // From the pipe that LMDB writes to, into the file.
@@ -87,9 +86,9 @@ void write_copy(int from, int to, const fs::path& directory, const copy_limits& 
   std::uint64_t unsynced = 0;
   while (const auto n = read(from, piece.data(), piece.size())) {
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) check(errno, "read what is copied");
+    if (n < 0) check(errno, "read the data to copy");
     const auto bytes = static_cast<std::size_t>(n);
-    if (limits.stop.stop_requested()) throw storage_error(storage_errc::stopped, "The copy was stopped; what there was of it is gone.");
+    if (limits.stop.stop_requested()) throw storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
     require_room(to, bytes, directory, limits);
     if (!write_all(to, {piece.data(), bytes})) check(errno, "write the copy");
     if ((unsynced += bytes) < sync_each_bytes) continue;
@@ -184,7 +183,7 @@ std::uint64_t whole_pages(std::uint64_t bytes) {
 
 std::uint64_t length_of(int file) {
   struct stat found {};
-  if (fstat(file, &found) != 0) check(errno, "look at the data file");
+  if (fstat(file, &found) != 0) check(errno, "inspect the data file");
   return static_cast<std::uint64_t>(found.st_size);
 }
 
@@ -197,7 +196,7 @@ std::uint64_t disk_bytes_free(int file) {
 std::string say_damaged(table t, const std::string& what, const std::string& why) {
   const bool is_truth = t == table::journal || t == table::schemas;
   return what + " is damaged (" + why + with_program_name("); run 'crema verify', then 'crema restore' from ") +
-         (is_truth ? "a backup" : "this directory, which makes it anew from the journal");
+         (is_truth ? "a backup" : "this directory, which rebuilds it from the journal");
 }
 
 void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
@@ -216,7 +215,7 @@ std::string_view checked_value(table t, std::string_view key, std::string_view s
 
 file_identity identity_of(int file) {
   struct statx found {};
-  if (statx(file, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) check(errno, "look at the data file");
+  if (statx(file, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) check(errno, "inspect the data file");
   constexpr std::uint64_t ns_per_s = 1'000'000'000;
   file_identity id{found.stx_ino, 0};
   if ((found.stx_mask & STATX_BTIME) != 0)
@@ -229,7 +228,7 @@ std::optional<opening_mark> read_mark(MDB_txn* txn) {
   MDB_val bytes{};
   const int rc = mdb_get(txn, main_table(txn), &key, &bytes);
   if (rc == MDB_NOTFOUND) return std::nullopt;
-  check(rc, "read who has the data file open");
+  check(rc, "read the data file's in-use marker");
   try {
     const auto all = to_view(bytes);
     wire::reader in(all);
@@ -249,7 +248,7 @@ void write_mark(MDB_txn* txn, const opening_mark& mark) {
   wire::put_fixed64(bytes, checksum(bytes, 0));
   auto key = to_val(opening_mark_key);
   MDB_val value{bytes.size(), bytes.data()};
-  check(mdb_put(txn, main_table(txn), &key, &value, 0), "write who has the data file open");
+  check(mdb_put(txn, main_table(txn), &key, &value, 0), "write the data file's in-use marker");
 }
 
 // By name and number: a number alone may also be that of a file on another disk.
@@ -339,7 +338,7 @@ void preallocation::give_back() noexcept {
 void copy_data_file(MDB_env* env, const fs::path& directory, const copy_limits& limits) {
   const auto unfinished = directory / unfinished_copy_name;
   const file_descriptor file(open_private(unfinished, O_RDWR | O_CREAT | O_EXCL));
-  if (file.get() < 0) check(errno, "make the copy's file");
+  if (file.get() < 0) check(errno, "create the copy's file");
   try {
     require_room(file.get(), limits.bytes_expected, directory, limits);
     copy_through_pipe(env, file.get(), directory, limits);

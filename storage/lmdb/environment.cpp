@@ -37,15 +37,15 @@ std::optional<std::uint64_t> size_of(const fs::path& file) {
   if (error == std::errc::no_such_file_or_directory) return std::nullopt;
   if (error)
     throw storage_error(storage_errc::io,
-                        "Cannot look at " + file.string() + ": " + error.message() + "; look at the disk and who may read it.");
+                        "Cannot access " + file.string() + ": " + error.message() + "; check the disk and the read permissions.");
   return bytes;
 }
 
 void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
   const auto file = directory / data_file_name;
   if (bytes > being_made_bytes_max)
-    throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " says that it is being made, but " + file.string() +
-                                                   " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do() + ".");
+    throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " is marked as being initialized, but " +
+                                                   file.string() + " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do() + ".");
   remove_file(file);
   remove_file(directory / "lock.mdb");
 }
@@ -56,7 +56,7 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
     throw storage_error(storage_errc::corrupt,
                         "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
   if (!something_was) refuse_nothing(directory);
-  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing where there was one" + what_to_do() + ".");
+  throw storage_error(storage_errc::corrupt, "The file " + name + " is missing from an initialized directory" + what_to_do() + ".");
 }
 
 // Whether the data file is to be made. The directory is locked by the caller.
@@ -68,16 +68,16 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   const auto file = directory / data_file_name;
   const auto contents = read_contents(directory);
   if (contents && contents->several)
-    refuse_format("the data directory " + directory.string() +
-                  " holds several systems, each in a directory of its own; give the one of a system with --data, or serve "
-                  "them with --all");
+    refuse_format(
+        "the data directory " + directory.string() +
+        " holds several systems, each in a directory of its own; give one system's directory with --data, or serve them with --all");
   const auto bytes = size_of(file);
   if (contents && contents->state == directory_state::being_restored && !options.to_restore)
     refuse_format("the data in " + directory.string() +
-                  with_program_name(" was being restored, and that was not finished; run 'crema restore' again"));
+                  with_program_name(" is from a restore that was not finished; run 'crema restore' again"));
   if (contents && contents->state != directory_state::whole) {
     if (options.read_only)
-      refuse_format("the data in " + directory.string() + " was not made to its end and holds nothing; give the right directory");
+      refuse_format("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
     remove_what_was_begun(directory, bytes.value_or(0));
     return true;
   }
@@ -88,7 +88,7 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
     return true;
   }
   if (*bytes == 0)
-    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: what was in it is lost" + what_to_do() + ".");
+    throw storage_error(storage_errc::corrupt, "The file " + file.string() + " is empty: its contents are lost" + what_to_do() + ".");
   return false;
 }
 
@@ -154,7 +154,7 @@ environment::~environment() {
 void environment::open_env() {
   env_ = create_env("set up LMDB");
   check(mdb_env_set_assert(env_.get(), assertion_failed), "set up LMDB");
-  check(mdb_env_set_mapsize(env_.get(), whole_pages(options_.map_bytes_max)), "set the store's largest size");
+  check(mdb_env_set_mapsize(env_.get(), whole_pages(options_.map_bytes_max)), "set the store's maximum size");
   check(mdb_env_set_maxreaders(env_.get(), options_.readers_max), "set the number of readers");
   check(mdb_env_set_maxdbs(env_.get(), table_count), "set the number of tables");
   // A reader needs no lock file: the directory's lock keeps writers out.
@@ -179,7 +179,7 @@ void environment::open_env() {
 void environment::widen_map() {
   map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
   near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
-  if (near_limit_) check(mdb_env_set_mapsize(env_.get(), whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's largest size");
+  if (near_limit_) check(mdb_env_set_mapsize(env_.get(), whole_pages(used_bytes() + map_reserve_bytes_)), "set the store's maximum size");
 }
 
 shortage environment::short_of() const noexcept {
@@ -194,11 +194,11 @@ void environment::make_room() noexcept {
 }
 
 void environment::make_tables() {
-  auto txn = begin_txn(env_.get(), 0, "make the tables");
-  check(mdb_dbi_open(txn.get(), nullptr, 0, &list_of_tables_), "make the tables");
+  auto txn = begin_txn(env_.get(), 0, "create the tables");
+  check(mdb_dbi_open(txn.get(), nullptr, 0, &list_of_tables_), "create the tables");
   for (std::size_t i = 0; i < table_count; ++i)
-    check(mdb_dbi_open(txn.get(), std::string(name_of(static_cast<table>(i))).c_str(), MDB_CREATE, &tables_[i]), "make the tables");
-  check(mdb_txn_commit(txn.release()), "make the tables");
+    check(mdb_dbi_open(txn.get(), std::string(name_of(static_cast<table>(i))).c_str(), MDB_CREATE, &tables_[i]), "create the tables");
+  check(mdb_txn_commit(txn.release()), "create the tables");
 }
 
 void environment::open_what_is_there() {
@@ -224,7 +224,7 @@ void environment::open_tables(MDB_txn* reader) {
     const std::string name(name_of(static_cast<table>(i)));
     MDB_stat stat{};
     const int rc = mdb_dbi_open(reader, name.c_str(), 0, &tables_[i]);
-    if (rc != 0) refuse_torn("its table '" + name + "' is not there");
+    if (rc != 0) refuse_torn("its table '" + name + "' is missing");
     check(mdb_stat(reader, tables_[i], &stat), "open the tables");
     entries += stat.ms_entries;
   }
@@ -235,7 +235,7 @@ void environment::judge(MDB_txn* reader) {
   if (options_.read_only) return;  // damage shows when it is read
   const auto mark = read_mark(reader);
   const bool cut = is_cut_short(reader);
-  if (cut && mark && !mark->open) refuse_torn("it ends before what is in it");
+  if (cut && mark && !mark->open) refuse_torn("it is shorter than its contents require");
   in_doubt_ = cut || !mark || (mark->open && !mark->file.may_be(identity_of(file_)));
 }
 
@@ -249,16 +249,17 @@ bool environment::is_cut_short(MDB_txn* reader) const {
 }
 
 void environment::refuse_torn(const std::string& why) const {
-  throw storage_error(storage_errc::corrupt,
-                      "The file " + (directory_ / data_file_name).string() + " is not whole (" + why +
-                          with_program_name("): it was copied while a node wrote it, or cut short; restore a backup that 'crema "
-                                            "backup' made into a new directory."));
+  throw storage_error(
+      storage_errc::corrupt,
+      "The file " + (directory_ / data_file_name).string() + " is incomplete (" + why +
+          with_program_name(
+              "): it was copied while a node wrote it, or truncated; restore a backup that 'crema backup' made into a new directory."));
 }
 
 std::string environment::doubt() const {
   if (!in_doubt_) return {};
   return "The file " + (directory_ / data_file_name).string() +
-         " is not the one that a node left closed: it was copied while a node had it open, or cut short";
+         " was not closed properly: it was copied while a node had it open, or truncated";
 }
 
 void environment::accept() {
@@ -295,17 +296,16 @@ void environment::give_back_reader(MDB_txn* reader) noexcept {
 
 MDB_txn* environment::begin_write() {
   if (writing_.load() == std::this_thread::get_id()) throw std::logic_error("this thread has a write transaction open already");
-  if (options_.read_only) throw storage_error(storage_errc::unsupported, "The store was opened to be read only; open it to write.");
+  if (options_.read_only) throw storage_error(storage_errc::unsupported, "The store is open read-only; open it for writing.");
   if (in_doubt_)
     throw storage_error(
         storage_errc::corrupt,
         doubt() + with_program_name(
-                      "; 'crema serve' checks all of it before it goes on, and 'crema restore' makes a new directory of its journal."));
+                      "; 'crema serve' verifies all data before it serves, and 'crema restore' creates a new directory from its journal."));
   if (broken_)
     throw storage_error(
         storage_errc::io,
-        with_program_name(
-            "An earlier write to the store failed, so what is on disk is not known; restart crema: it recovers from what is there."));
+        with_program_name("An earlier write to the store failed, so the state on disk is unknown; restart crema: it recovers from disk."));
   auto* const writer = begin_txn(env_.get(), 0, "begin to write").release();
   writing_ = std::this_thread::get_id();
   return writer;
@@ -391,7 +391,7 @@ void environment::require_disk_space() const {
   if (const auto available = disk_bytes_free(directory_file_.get()); available < options_.reserve_bytes)
     throw storage_error(storage_errc::full, "Only " + std::to_string(available >> 20U) + " MiB are free on the disk of " +
                                                 directory_.string() + ", less than the reserve of " +
-                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; make room on it.");
+                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; free disk space.");
 }
 
 void environment::copy_to(const fs::path& directory, const std::stop_token& stop) {

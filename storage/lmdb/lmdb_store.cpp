@@ -55,7 +55,7 @@ class lmdb_cursor : public cursor {
     const int rc = mdb_cursor_get(cursor_, &key_, &value_, op);
     place_ = rc == 0 ? place::on_entry : otherwise;
     if (rc == MDB_NOTFOUND) return false;
-    check(rc, "read on");
+    check(rc, "advance a cursor");
     return true;
   }
   void close() noexcept {

@@ -171,8 +171,8 @@ class checker {
     const auto second = first && is_size(first->page_bytes) ? meta_at(first->page_bytes) : std::nullopt;
     if (!second || second->page_bytes != first->page_bytes)
       throw storage_error(storage_errc::format,
-                          with_program_name("The beginning of the data file is not LMDB's: it is another program's, or destroyed; "
-                                            "point crema at a directory that it made, or restore a backup."));
+                          with_program_name("The data file has no LMDB header: it belongs to another program, or is corrupt; point crema "
+                                            "at a directory that it made, or restore a backup."));
     return first->transaction < second->transaction ? *second : *first;
   }
 
@@ -181,13 +181,15 @@ class checker {
     if (!claim(w, page)) return false;
     if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into))
       return fault(w, page, "cannot be read from the disk"), false;
-    if (!is_page(into, page, kind)) return fault(w, page, "is not what the tree leads to: it was overwritten, or never written"), false;
+    if (!is_page(into, page, kind))
+      return fault(w, page, "is not the page that the tree refers to: it was overwritten, or never written"), false;
     if (number_at<std::uint16_t>(into, 10) != kind) report_.is_only_readable = true;
     return true;
   }
   bool claim(walk& w, std::uint64_t page) {
-    if (page < 2 || page > meta_.last_page) return fault(w, page, "cannot be: the store has " + std::to_string(meta_.last_page + 1)), false;
-    if (page >= used_.size()) return fault(w, page, "is behind the end of the file, which was cut short"), false;
+    if (page < 2 || page > meta_.last_page)
+      return fault(w, page, "is out of range: the store has " + std::to_string(meta_.last_page + 1)), false;
+    if (page >= used_.size()) return fault(w, page, "is beyond the end of the file, which was truncated"), false;
     if (used_[page]) return fault(w, page, "is in use twice"), false;
     return used_[page] = true;
   }
@@ -208,8 +210,8 @@ class checker {
     if (w.sound && (found.entries != told.entries || found.branch_pages != told.branch_pages || found.leaf_pages != told.leaf_pages ||
                     found.overflow_pages != told.overflow_pages))
       fault(w, told.root,
-            "and those below have " + std::to_string(found.entries) + " entries, where " + std::to_string(told.entries) +
-                " should be, or other pages than should be");
+            "and its descendants have " + std::to_string(found.entries) + " entries where " + std::to_string(told.entries) +
+                " are expected, or an unexpected number of pages");
   }
 
   // All keys below lie from `from` on and before `to`.
@@ -220,7 +222,7 @@ class checker {
     ++(leaf ? w.found.leaf_pages : w.found.branch_pages);
     const auto count = nodes_of(bytes);
     // LMDB asserts that a branch leads to two pages or more, but in its own list of free pages.
-    if (!count || (!leaf && !w.numbers && *count < 2)) return fault(w, page, "has a damaged head");
+    if (!count || (!leaf && !w.numbers && *count < 2)) return fault(w, page, "has a damaged header");
     bound last = from;
     std::size_t filled = number_at<std::uint16_t>(bytes, 14);  // nodes fill the page from there to its end
     for (std::size_t i = 0; i < *count; ++i) {
@@ -258,7 +260,7 @@ class checker {
     std::string head;
     if (!take_page(w, first, overflow_page, head)) return false;
     const std::uint64_t has = number_at<std::uint32_t>(head, 12);
-    if (has < needed) return fault(w, first, "has fewer pages behind it than its value needs"), false;
+    if (has < needed) return fault(w, first, "has fewer overflow pages than its value needs"), false;
     w.found.overflow_pages += has;
     for (std::uint64_t i = 1; i < has; ++i) {
       if (!claim(w, first + i)) return false;
@@ -277,7 +279,7 @@ class checker {
       std::size_t t = 0;
       while (t < table_count && name_of(static_cast<table>(t)) != n.key) ++t;
       if (t == table_count) return;  // not a table of ours: a mark, or what another program put there
-      if ((n.flags & sub_data) == 0 || n.data_size != tree_bytes) return fault(all, page, "has a table that is none");
+      if ((n.flags & sub_data) == 0 || n.data_size != tree_bytes) return fault(all, page, "has an invalid table");
       tables[t] = tree_at(n.data, 0);
       if (n.flags != sub_data) report_.is_only_readable = true;
     });
@@ -287,7 +289,7 @@ class checker {
       const auto of = static_cast<table>(t);
       walk one{"table '" + std::string(name_of(of)) + "'", of, &*tables[t], false, {}, true};
       walk_tree(one, [&](std::uint64_t page, const node& n) {
-        if ((n.flags & ~big_data) != 0) return fault(one, page, "has an entry of no known kind");
+        if ((n.flags & ~big_data) != 0) return fault(one, page, "has an entry of an unknown kind");
         if (of == table::journal && !report_.damaged[t] && n.key.size() == sizeof(std::uint64_t))
           report_.journal_sound_to = tail_number(n.key);
       });
@@ -313,11 +315,11 @@ class checker {
     std::uint64_t end = number;  // known once the count is
     for (std::uint64_t at = 0; at < end;) {
       const auto piece = piece_from(at);
-      if (piece.size() < number) return fault(w, page, "has a list without its end");
+      if (piece.size() < number) return fault(w, page, "has a truncated list");
       for (std::size_t i = 0; i + number <= piece.size() && at < end; i += number, at += number) {
         const auto value = number_at<std::uint64_t>(piece, i);
         if (at > 0 && !take_free(w, value)) return;
-        if (at == 0 && value >= n.data_size / number) return fault(w, page, "has a list without its end");
+        if (at == 0 && value >= n.data_size / number) return fault(w, page, "has a truncated list");
         if (at == 0) end += value * number;
       }
     }
@@ -386,7 +388,7 @@ class table_scrub {
       return damaged(number(page), "it cannot be read from the disk"), std::nullopt;
     if (!is_page(into, page, kind)) return damaged(number(page), "it was overwritten, or never written"), std::nullopt;
     const auto count = nodes_of(into);
-    if (!count) damaged(number(page), "its header makes no sense");
+    if (!count) damaged(number(page), "its header is invalid");
     return count;
   }
 
@@ -400,7 +402,7 @@ class table_scrub {
     for (std::size_t i = 0; i < *count; ++i) {
       const auto n = node_at(bytes, i, false);
       const bool fits = n && (i == 0 || (keys.has(n->key) && (i == 1 || below.back().key < n->key)));  // the first one's key says nothing
-      if (!fits) return damaged(number(page), "its keys are spoilt or out of order"), std::nullopt;
+      if (!fits) return damaged(number(page), "its keys are damaged or out of order"), std::nullopt;
       below.push_back(*n);
     }
     const auto behind = std::upper_bound(below.begin() + 1, below.end(), key, [](std::string_view k, const node& n) { return k < n.key; });
@@ -418,9 +420,9 @@ class table_scrub {
       // What was in another page at the last look, and has been looked at there.
       if (n && keys.from < from && n->key < from) continue;
       if (!n || (n->flags & ~big_data) != 0)
-        damaged("entry " + std::to_string(i) + " of " + number(page), "its header makes no sense");
+        damaged("entry " + std::to_string(i) + " of " + number(page), "its header is invalid");
       else if (is_sound(*n) && !keys.has(n->key))
-        damaged("entry " + std::to_string(i) + " of " + number(page), "it is not where it would be looked for");
+        damaged("entry " + std::to_string(i) + " of " + number(page), "it is in the wrong position");
     }
   }
 
@@ -442,7 +444,7 @@ class table_scrub {
     if (!read_file(pages_.file, at, header_bytes, into) || !is_page(into, page, overflow_page) ||
         number_at<std::uint32_t>(into, 12) < pages_for(n.data_size, pages_.page_bytes) ||
         !read_file(pages_.file, at, header_bytes + n.data_size, into))
-      return damaged(number(page), "it and those behind it are not what a value needs"), false;
+      return damaged(number(page), "it and the following pages are not valid overflow pages"), false;
     found_.bytes += n.data_size;
     return true;
   }
@@ -469,11 +471,11 @@ verify_report report_of(const page_report& pages) {
   report.readable = false;
   report.faults = pages.faults;
   report.faults_total = pages.faults_total;
-  report.advice = "nothing else was looked at, as the file cannot be read to its end; ";
+  report.advice = "nothing else was checked, because the file cannot be read to its end; ";
   if (can_begin(pages) && !pages.is_damaged(table::journal))
-    report.advice += with_program_name("the journal can: 'crema restore' from this directory makes everything else anew");
+    report.advice += with_program_name("the journal is readable: 'crema restore' from this directory rebuilds everything else");
   else if (const auto last = last_before_damage(pages); last > 0)
-    report.advice += with_program_name("restore a backup, or what lies before the damage with 'crema restore' from this directory --to ") +
+    report.advice += with_program_name("restore a backup, or the data before the damage with 'crema restore' from this directory --to ") +
                      std::to_string(last);
   else
     report.advice += "restore a backup";
@@ -487,7 +489,7 @@ bool require_readable(const std::filesystem::path& backup, const restore_target&
   if (last > 0 && target.sequence && *target.sequence <= last) return false;
   throw storage_error(storage_errc::corrupt,
                       "The journal in " + backup.string() + " is damaged: " + pages->faults.front() + " " +
-                          (last > 0 ? "Restore what lies before the damage with --to " + std::to_string(last) + ", or from another backup."
+                          (last > 0 ? "Restore the data before the damage with --to " + std::to_string(last) + ", or from another backup."
                                     : "Restore another backup."));
 }
 

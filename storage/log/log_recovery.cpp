@@ -119,11 +119,11 @@ class recovery {
     for (const auto& found : found_) {
       const auto expected = log_.segments.empty() ? found.number : log_.segments.back().number + 1;
       if (found.number != expected)
-        damaged(found.path.parent_path() / segment_name(expected), {expected, 0}, "which is not there, while the one behind it is");
+        damaged(found.path.parent_path() / segment_name(expected), {expected, 0}, "which is missing, although the next segment exists");
       read_segment(found);
     }
     if (const auto& first = found_.front(); last_index_.empty() && first.number > 1)
-      damaged(first.path, {first.number, 0}, "which has no entry, and the last one before it, which always stays, is not there");
+      damaged(first.path, {first.number, 0}, "which has no entry, while the required previous segment is missing");
     std::vector<recovered_segment> kept;
     std::error_code error;
     for (const auto& k : kept_)
@@ -140,7 +140,7 @@ class recovery {
       log_.id = head.log_id;
       log_.end = {found.number, segment_head_bytes};
     }
-    if (head.log_id != log_.id) damaged(found.path, {found.number, 0}, "which is of another log than the segment before it");
+    if (head.log_id != log_.id) damaged(found.path, {found.number, 0}, "which belongs to a different log than the segment before it");
     log_.segments.push_back({found.number, segment_head_bytes, {}});
     std::uint64_t at = segment_head_bytes;
     while (take_entry(found, bytes, head, at)) {}
@@ -169,7 +169,7 @@ class recovery {
     return head_of(file, found.number);
   } catch (const storage_error& e) {
     if (e.code() != storage_errc::corrupt) throw;
-    damaged(found.path, {found.number, 0}, "whose head is damaged, or it is another file");
+    damaged(found.path, {found.number, 0}, "whose header is damaged, or it is another file");
   }
 
   // The next entry of the log, where there is a whole one. The first of a segment was written once all before it were durable.
@@ -215,7 +215,7 @@ class recovery {
   void look_at_stray(const entry_head& head) {
     if (head.synced > log_.end)
       damaged(path_of(log_.end.segment), log_.end,
-              "where an entry should be that was durable before entry " + std::to_string(head.index) + " was written");
+              "where an entry is missing that was durable before entry " + std::to_string(head.index) + " was written");
     log_.stale_behind_end = true;
   }
 
@@ -274,11 +274,12 @@ class entry_reader {
   }
 
   [[noreturn]] void refuse() const {
-    throw storage_error(storage_errc::corrupt,
-                        "The log is damaged: segment " + (segments_.front().path.parent_path() / segment_name(at_.segment)).string() +
-                            " at offset " + std::to_string(at_.offset) +
-                            with_program_name(", where an entry should be that was durable; what is behind it cannot be read on from "
-                                              "here, so take the state as a whole (a new 'crema backup')."));
+    throw storage_error(
+        storage_errc::corrupt,
+        "The log is damaged: segment " + (segments_.front().path.parent_path() / segment_name(at_.segment)).string() + " at offset " +
+            std::to_string(at_.offset) +
+            with_program_name(
+                ", where a durable entry is missing; later entries cannot be read, so take a full copy (a new 'crema backup')."));
   }
 
   const std::vector<found_segment> segments_;
@@ -362,7 +363,7 @@ void put_aside(const fs::path& directory, const log_damage& damage, const fs::pa
   make_private_directories(aside);
   if (!fs::is_empty(aside))
     throw storage_error(storage_errc::unsupported,
-                        "The directory " + aside.string() + " holds what an earlier repair put aside; move it away, then repair again.");
+                        "The directory " + aside.string() + " holds files from an earlier repair; move it away, then repair again.");
   for (const auto& s : list_segments(directory))
     if (s.number >= damage.at.segment) copy_segment(s.path, aside / s.path.filename());
   sync_path(aside);

@@ -104,7 +104,7 @@ void segment_file::refuse(const char* doing, int why) const { refuse_file(std::s
 
 std::uint64_t segment_file::size() const {
   struct stat found {};
-  if (fstat(file_.get(), &found) != 0) refuse("look at", errno);
+  if (fstat(file_.get(), &found) != 0) refuse("inspect", errno);
   return static_cast<std::uint64_t>(found.st_size);
 }
 
@@ -160,7 +160,7 @@ std::vector<found_segment> list_segments(const std::filesystem::path& directory)
   }
   if (error)
     throw storage_error(storage_errc::io, "Cannot list the log's directory " + directory.string() + ": " + error.message() +
-                                              "; look at the disk and who may read there.");
+                                              "; check the disk and the read permissions.");
   std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.number < b.number; });
   return found;
 }
@@ -169,7 +169,7 @@ segment_head head_of(const segment_file& file, std::uint64_t number) {
   const auto head = decode_segment_head(file.read(0, segment_head_bytes));
   if (!head || head->number != number)
     throw storage_error(storage_errc::corrupt,
-                        "The head of the log segment " + file.path().string() +
+                        "The header of the log segment " + file.path().string() +
                             " is damaged, or it is another file; restore a backup, or fetch the data from a replica.");
   return *head;
 }

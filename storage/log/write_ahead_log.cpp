@@ -190,8 +190,8 @@ class segment_supply {
   void require_room() const {
     if (options_.reserve_bytes == 0 || bytes_free(directory_) >= options_.reserve_bytes + options_.segment_bytes) return;
     throw storage_error(storage_errc::full, "The disk of " + directory_.string() +
-                                                " has no room for another segment of the log beside the reserve of " +
-                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; make room on it.");
+                                                " has no space for another log segment in addition to the reserve of " +
+                                                std::to_string(options_.reserve_bytes >> 20U) + " MiB; free disk space.");
   }
 
   const fs::path directory_;
@@ -327,12 +327,11 @@ class segmented_log final : public write_ahead_log {
   }
 
   void require_usable() const {
-    if (options_.read_only) throw storage_error(storage_errc::unsupported, "The log was opened to be read only; open it to write.");
+    if (options_.read_only) throw storage_error(storage_errc::unsupported, "The log is open read-only; open it for writing.");
     if (broken_)
       throw storage_error(
           storage_errc::io,
-          with_program_name(
-              "An earlier write to the log failed, so what is on disk is not known; restart crema: it recovers from what is there."));
+          with_program_name("An earlier write to the log failed, so the state on disk is unknown; restart crema: it recovers from disk."));
   }
   void or_break(auto work) {
     try {

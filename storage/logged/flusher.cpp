@@ -82,8 +82,7 @@ void flusher::wait_for_memory() {
   waited_ns_.fetch_add((std::chrono::steady_clock::now() - began).count(), std::memory_order_relaxed);
   if (!failure_.empty()) refuse();
   if (no_room_ && memory_bytes() >= options_.memory_bytes_max)
-    throw storage_error(storage_errc::full,
-                        "The disk has no room for what is in memory, and memory is at its limit; make room on the disk.");
+    throw storage_error(storage_errc::full, "The disk has no space for a flush, and memory is at its limit; free disk space.");
 }
 
 // A flush takes as long as the last one, or longer where it does already.
@@ -98,8 +97,8 @@ memory_load flusher::present_load() const {
 }
 
 void flusher::refuse() const {
-  throw storage_error(storage_errc::io, "What is in memory could not be written to the data file (" + failure_ +
-                                            with_program_name("); restart crema: everything that was answered is in the log."));
+  throw storage_error(storage_errc::io, "The changes in memory could not be written to the data file (" + failure_ +
+                                            with_program_name("); restart crema: every acknowledged change is in the log."));
 }
 
 void flusher::take(std::uint64_t number, std::string_view changes) {

@@ -33,7 +33,7 @@ struct snapshot_age {
   [[noreturn]] static void expire() {
     throw storage_error(
         storage_errc::expired,
-        "Reading this took longer than its state is kept while others write (data.snapshotBytesMax); ask again, or for less.");
+        "The snapshot for this read expired because of concurrent writes (data.snapshotBytesMax); try again, or request less data.");
   }
 
   const flusher& memory;
@@ -109,7 +109,7 @@ class own_order final : public commit_order {
     if (std::exchange(broken_, true))
       throw storage_error(
           storage_errc::io,
-          with_program_name("An earlier commit failed, so what is on disk is not known; restart crema: it recovers from what is there."));
+          with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
     if (!skips_log_) {
       log_.append({the_shard, the_term, index_ + 1, changes});
       log_.sync();
@@ -247,11 +247,9 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 }
 
 [[noreturn]] void refuse_copy(const std::string& why, const std::string& and_do = {}) {
-  throw storage_error(storage_errc::outdated, why + "; make a whole backup into a new directory" + and_do + ".");
+  throw storage_error(storage_errc::outdated, why + "; make a full backup into a new directory" + and_do + ".");
 }
-[[noreturn]] void refuse_other_past() {
-  refuse_copy("This backup has what the node does not have: the node's data were put back to an earlier state since");
-}
+[[noreturn]] void refuse_other_past() { refuse_copy("This backup is ahead of the node: the node's data was reverted to an earlier state"); }
 
 // Data that were put back to an earlier state have the same log, and went on otherwise. So the last commit of the copy has to be this one:
 // what it left is there as it left it.
@@ -278,7 +276,7 @@ std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
 // is as one commit left the store.
 void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
   const auto place = read_place(*copy.read());
-  if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or it is of other data");
+  if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or belongs to other data");
   auto step = std::make_unique<memtable>(place->index);
   const auto end_step = [&] {
     if (step->empty()) return;
@@ -288,7 +286,7 @@ void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id
   bool is_of_this_past = false;
   const bool all = log.read(the_shard, place->index, [&](const log_entry& e) {
     if (stop.stop_requested())
-      throw storage_error(storage_errc::stopped, "The backup was stopped; what is there is whole, as of an earlier moment.");
+      throw storage_error(storage_errc::stopped, "The backup was stopped; it is consistent as of an earlier point in time.");
     visit_changes(e.payload, [&](const change& c) { step->insert(c.where, c.key, c.value, e.index); });
     step->publish(e.index);
     if (e.index == place->index) {
@@ -300,8 +298,7 @@ void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id
     }
   });
   if (!all)
-    refuse_copy("The log does not reach back to the last commit in this backup",
-                ", and raise data.logKeptBytes, so that it does the next time");
+    refuse_copy("The log does not reach back to the last commit in this backup", ", and raise data.logKeptBytes to retain more of the log");
   if (!is_of_this_past) refuse_other_past();
   end_step();
 }
@@ -354,7 +351,7 @@ class logged_store final : public replica_store {
       fs::remove_all(unfinished, error);
       if (error)
         throw storage_error(storage_errc::io,
-                            "The copy is whole, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
+                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
       sync_path(directory);
     } catch (...) {
       fs::remove_all(unfinished, error);
@@ -363,10 +360,10 @@ class logged_store final : public replica_store {
   }
   void update_copy(const fs::path& directory, const std::stop_token& stop) const override {
     if (!stands_alone_)
-      throw storage_error(storage_errc::unsupported, "The log of a replica also has what was never committed; make a whole copy.");
+      throw storage_error(storage_errc::unsupported, "The log of a replica can contain uncommitted entries; make a full copy.");
     std::error_code error;
     if (!fs::exists(directory, error) || fs::is_empty(directory, error))
-      refuse_format("There is no backup in " + directory.string() + " yet; make a whole one first, without --incremental.");
+      refuse_format("There is no backup in " + directory.string() + " yet; make a full backup first, without --incremental.");
     bring_forward(*options_.open_copy(directory), *log_, log_id_, options_.flush_bytes, stop);
   }
   // Index and term identify an entry (Raft's Log Matching Property).
@@ -429,9 +426,8 @@ class logged_store final : public replica_store {
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
-      refuse_format(
-          with_program_name("This data says nothing of a log, so an earlier crema wrote it; use that one, or begin anew in another --data "
-                            "directory."));
+      refuse_format(with_program_name(
+          "This data has no log position, so an earlier crema wrote it; use that one, or start with another --data directory."));
 }
 
 // What the state does not have goes into memory.
@@ -445,8 +441,8 @@ class log_replay {
       throw storage_error(
           storage_errc::unsupported,
           with_program_name(
-              "This data is a replica of a cluster's; only a node of that cluster can open it. Start it with --node and its other "
-              "settings. For a copy, run 'crema backup' while it runs. If most nodes are lost for good, run 'crema cluster recover'."));
+              "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
+              "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema cluster recover'."));
     last_ = entry.index;
     if (entry.index <= place_.index) return;
     try {
@@ -496,11 +492,11 @@ void require_its_log(const state_place& place, const fs::path& directory) {
   const auto id = id_of_log(directory);
   if (id == place.log_id) return;
   if (!id)
-    throw storage_error(storage_errc::corrupt, "This data is not whole: the log that belongs to it is not there, as " + directory.string() +
-                                                   " has no segment. What was answered last is in it; put it back, or restore a backup.");
-  throw storage_error(
-      storage_errc::corrupt,
-      "The log in " + directory.string() + " belongs to other data; put the one back that was next to this data, or restore a backup.");
+    throw storage_error(storage_errc::corrupt,
+                        "This data is incomplete: its log is missing, because " + directory.string() +
+                            " has no segment. The log holds the latest acknowledged changes; put it back, or restore a backup.");
+  throw storage_error(storage_errc::corrupt,
+                      "The log in " + directory.string() + " belongs to other data; put the original log back, or restore a backup.");
 }
 
 opened_log open_or_begin(const snapshot& state, const fs::path& directory, const logged_options& options) {
@@ -579,7 +575,7 @@ std::optional<state_place> read_place(const snapshot& state) try {
   return place;
 } catch (const decode_error& e) {
   throw storage_error(storage_errc::corrupt,
-                      std::string("What the data file says of its log cannot be read (") + e.what() + "); restore a backup.");
+                      std::string("The log position in the data file cannot be read (") + e.what() + "); restore a backup.");
 }
 
 void put_place(transaction& state, const state_place& place) {

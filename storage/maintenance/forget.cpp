@@ -78,7 +78,7 @@ eraser::person eraser::found_by_text(const system_declaration& system, const std
   }
   std::string all;
   for (const auto& [name, field] : known) all.append(all.empty() ? "" : ", ").append(name);
-  refuse_format("'" + asked + "' names no personal text of " + system.name + "; there are " + (all.empty() ? "none" : all));
+  refuse_format("'" + asked + "' names no personal field of " + system.name + "; there are " + (all.empty() ? "none" : all));
 }
 
 eraser::person eraser::found_by_number(const system_declaration& system, const std::string& asked) {
@@ -88,9 +88,9 @@ eraser::person eraser::found_by_number(const system_declaration& system, const s
   std::uint64_t id = 0;
   const auto* const end = asked.data() + asked.size();
   if (context == system.contexts.end() || slash == asked.size() || std::from_chars(asked.data() + slash + 1, end, id).ptr != end || id == 0)
-    refuse_format("'" + asked + "' is nobody in " + system.name + ": give a personal text (FIELD=TEXT), or an aggregate (" +
+    refuse_format("'" + asked + "' identifies no person in " + system.name + ": give a personal field (FIELD=TEXT), or an aggregate (" +
                   system.contexts.front().name + "/1)");
-  if (context->key_of) refuse_format("'" + asked + "' is found by a text, not by its number; give that text (FIELD=TEXT)");
+  if (context->key_of) refuse_format("'" + asked + "' is found by a key, not by its number; give that key (FIELD=TEXT)");
   return {asked, {}, {}, {}, {context->index, id}};
 }
 
@@ -129,10 +129,10 @@ void eraser::look(const journal_record& r) {
 
 void eraser::require_found() const {
   for (const auto& p : persons_)
-    if (!p.found) refuse_format("there is nothing of '" + p.asked + "'; nothing was written");
+    if (!p.found) refuse_format("no data matches '" + p.asked + "'; nothing was written");
   if (!under_way_.empty())
     refuse_format(with_program_name(
-        "messages about them are still under way; start the node until 'crema outbox' shows none, stop it, and try again"));
+        "messages about this person are still pending; start the node until 'crema outbox' shows none, stop it, and try again"));
 }
 
 bool eraser::erase(value& v, bool is_theirs) const {

@@ -90,7 +90,7 @@ std::vector<std::string> group_offsets::not_kept() const {
   auto all = unknown_topics_;
   for (const auto& r : readers_) {
     const auto whose = "group '" + r.group + "' in " + r.topic;
-    if (r.read_again > 0) all.push_back("the exact place of " + whose + ": it reads " + std::to_string(r.read_again) + " events again");
+    if (r.read_again > 0) all.push_back("the exact position of " + whose + ": it reads " + std::to_string(r.read_again) + " events again");
     bool loses_metadata = false;
     for (std::size_t p = 0; p < r.committed.size(); ++p)
       loses_metadata = loses_metadata || (r.committed[p] && !r.committed[p]->metadata.empty() && !keeps_metadata(r, p));

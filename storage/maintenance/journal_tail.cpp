@@ -105,7 +105,7 @@ bool journal_tail::append_from(Reader records) {
 
 journal_tail::journal_tail(const snapshot& live, chain_end after, std::uint64_t end) : journal_tail(after, end) {
   if (next_sequence(live) < end)
-    throw storage_error(storage_errc::outdated, "A shard has not caught up with the others, and may have no leader; ask again.");
+    throw storage_error(storage_errc::outdated, "A shard has not caught up with the others, and may have no leader; try again.");
   if (!append_from(journal_reader(live, after.sequence)))
     throw storage_error(storage_errc::corrupt, "A shard's journal is damaged after record " + std::to_string(last_.sequence) +
                                                    "; make the backup at another node.");
@@ -142,7 +142,7 @@ std::optional<journal_tail> journal_tail::read(const std::filesystem::path& shar
     const auto first = in.varint();
     follows = tail.append_from(block_reader(first, in.bytes()));
   }
-  if (!follows || tail.last_.checksum != last_checksum) refuse_tail(shard, "is of another backup");
+  if (!follows || tail.last_.checksum != last_checksum) refuse_tail(shard, "is from another backup");
   return tail;
 }
 

@@ -231,7 +231,7 @@ class divided_shards {
     const auto home = context.home_of(value(*context.state, std::move(state)));
     if (!home)
       throw storage_error(storage_errc::unsupported,
-                          "The state of '" + context.name + "' does not have what places it, so its data cannot be divided among shards.");
+                          "The state of '" + context.name + "' lacks its placement field, so its data cannot be divided among shards.");
     remember(r.subject, shard_of(*home, shards_));
   }
 
@@ -275,7 +275,7 @@ class divided_shards {
       if (!is_here(c.id.sequence))
         throw storage_error(storage_errc::unsupported, "Record " + std::to_string(r.sequence) + " confirms a step of '" +
                                                            system_.contexts[c.where.context].name +
-                                                           "' that would live in another shard, so these data cannot be divided.");
+                                                           "' that would live in another shard, so this data cannot be divided.");
       c.where.partition = notes_[c.id.sequence].partition;
     }
     for (auto& timer : r.cancelled) timer.ref.where = timers_.at(timer.ref.id);
@@ -372,9 +372,10 @@ class divided_shards {
   void remember(const address& a, shard_id home) {
     if (a.id > counted_max) {
       if (home == shard_of(a.id, shards_)) return;
-      throw storage_error(storage_errc::unsupported,
-                          "'" + system_.contexts[a.context].name + "' " + std::to_string(a.id) +
-                              " would not live where its number says, and that is too large to be noted; so these data cannot be divided.");
+      throw storage_error(
+          storage_errc::unsupported,
+          "'" + system_.contexts[a.context].name + "' " + std::to_string(a.id) +
+              " would move to another shard, and its number is too large for the shard map; so this data cannot be divided.");
     }
     auto& all = homes_[a.context];
     if (all.size() <= a.id) all.resize(a.id + 1);

@@ -56,7 +56,7 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
     const auto& raw = next->raw;
     const auto offset = log.offset_of(*next);
     if (!raw.intact())
-      refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so what is later cannot be told");
+      refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so later records cannot be identified");
     const auto record = decode_head(raw.sequence, raw.body, types);
     earliest_ms = std::min(earliest_ms, record.at.ms);
     latest_ms = std::max(latest_ms, record.at.ms);
@@ -79,8 +79,8 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
   for (std::size_t i = 0; i < std::min(ends.size(), candidates_shown); ++i)
     list += (i > 0 ? ", " : "") + std::to_string(ends[i].first) + " (" + to_iso_text(ends[i].second) + ")";
   if (ends.size() > candidates_shown) list += ", and " + std::to_string(ends.size() - candidates_shown) + " more";
-  refuse_format(asked + " came " + std::to_string(ends.size()) +
-                " times, as the clock was set back in between; choose the last event to keep by its offset: " + list);
+  refuse_format(asked + " occurred " + std::to_string(ends.size()) +
+                " times, because the clock was set back in between; choose the last event to keep by its offset: " + list);
 }
 
 std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
@@ -94,7 +94,7 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
     const auto ms = static_cast<std::int64_t>(offset >= epoch_ms_from ? offset : 1000 * offset);
     hint = "; a time is written as " + to_iso_text({ms});
   }
-  refuse_format(asked + " is no event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
+  refuse_format(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
 void check_empty(const store& to) {
@@ -231,7 +231,7 @@ class checked_log {
     const auto next = log_.next();
     if (!next || (upto_.sequence && log_.offset_of(*next) > *upto_.sequence)) return std::nullopt;
     const auto& [shard, raw] = *next;
-    if (raw.partition >= partitions_) refuse_record(raw.sequence, "is of a partition that there is not");
+    if (raw.partition >= partitions_) refuse_record(raw.sequence, "belongs to an unknown partition");
     if (!raw.intact() || raw.previous_checksum != checksums_[shard])
       refuse_record(raw.sequence, "is damaged or does not follow the one before it");
     checksums_[shard] = raw.checksum;
@@ -342,7 +342,7 @@ class conversion {
     }
     complete_report();
     if (highest_number(from_, forgotten_key()) > 0)
-      report_.not_kept.emplace_back("the age of idempotency keys: expired ones count again for runtime.idempotencyHours");
+      report_.not_kept.emplace_back("the age of idempotency keys: expired ones are valid again for runtime.idempotencyHours");
     return report_;
   }
 
@@ -456,7 +456,7 @@ class conversion {
     if (upto_.sequence) {
       const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
       if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
-        report_.not_kept.push_back("what was recorded after offset " + std::to_string(report_.last_offset) + " (--to)");
+        report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
     } else if (const auto events = events_behind_cut(from_, types_); events > 0) {
       report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment that all shards have");
     }
@@ -464,7 +464,7 @@ class conversion {
 
   void list_other_losses() {
     auto& all = report_.not_kept;
-    all.emplace_back("the history: members of groups join again, and a reader that keeps its own place has to begin again");
+    all.emplace_back("the history: members of groups join again, and a reader that keeps its own position must start over");
     for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
     for (const auto& [place, key] : erased_calls_)
       all.push_back("the request of the call with the key " + key + ", which names a forgotten person: its result will be unknown");
@@ -497,7 +497,7 @@ void require_nothing_to_change(const data_source& from, const system_declaration
   for (const auto* const s : from) {
     const auto now = s->read();
     if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
-    if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is of another version of the system");
+    if (stored_digest(*now) != declaration_digest(system)) throw needs_replay("the backup is from another version of the system");
     if (being_made(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
     if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }

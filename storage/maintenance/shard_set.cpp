@@ -85,7 +85,7 @@ shard_set::shard_set(const fs::path& directory) {
   if (lacks_manifest(directory))
     refuse_format(
         directory.string() + " is not complete: its manifest is missing" + copy_again +
-        with_program_name(". If you are sure that its shards are of one backup, 'crema verify --repair --yes' writes a new manifest"));
+        with_program_name(". If you are sure that its shards are from one backup, 'crema verify --repair --yes' writes a new manifest"));
   if (!manifest_.empty() && manifest_.size() < directories_.size())
     refuse_format(directories_.back().string() + " is not in the manifest of this backup" + copy_again);
   is_updating_ = !manifest_.empty() && fs::exists(directory / updating_file_name);
@@ -99,10 +99,10 @@ void shard_set::check(std::size_t shard, const snapshot& data) const {
   if (manifest_.empty()) return;
   const bool may_be_ahead = is_updating_ && has_passed(data, manifest_[shard]);
   if (const auto found = manifest_line_of(data); !may_be_ahead && found != manifest_[shard])
-    refuse_format(name + " is of another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
+    refuse_format(name + " is from another backup: it has '" + found + "', and the manifest has '" + manifest_[shard] + "'" + copy_again);
   const auto tail = tail_entry_of(directories_[shard], data);
   if (tail.empty() && !tails_[shard].empty()) refuse_tail(directories_[shard], "is missing");
-  if (!may_be_ahead && tail != tails_[shard]) refuse_tail(directories_[shard], "is of another backup");
+  if (!may_be_ahead && tail != tails_[shard]) refuse_tail(directories_[shard], "is from another backup");
 }
 
 std::unique_ptr<store> shard_set::open_source(std::size_t shard, const node_store_options& options) const {
@@ -137,7 +137,7 @@ void write_tails(const fs::path& backup, const node_store_options& options, cons
     auto live = read_live(s, end);
     const journal_tail tail(*live, after, end);
     if (origin_of(*live) != origin)
-      throw storage_error(storage_errc::outdated, "The system's version, country or history changed during the backup; ask again.");
+      throw storage_error(storage_errc::outdated, "The system's version, country or history changed during the backup; try again.");
     live.reset();
     tail.write(shards[s]);
   }

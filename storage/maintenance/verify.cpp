@@ -32,11 +32,11 @@ class chain_check {
 
   void take(const raw_record& r) {
     ++in_.report.records;
-    if (r.partition >= in_.partitions) in_.fault(place_of(r) + " is of a partition that there is not.");
+    if (r.partition >= in_.partitions) in_.fault(place_of(r) + " belongs to an unknown partition.");
     if (!r.intact())
       in_.fault(place_of(r) + " does not match its checksum.");
     else if (r.previous_checksum != end_.checksum)
-      in_.fault(place_of(r) + " does not follow the record before it: one is missing or was exchanged.");
+      in_.fault(place_of(r) + " does not follow the record before it: one is missing or was replaced.");
     end_ = {r.sequence, r.checksum};
   }
 
@@ -160,7 +160,7 @@ class log_check {
     if (r.arrived_from && !r.messages.empty()) {
       auto& last = arrived_[{*r.arrived_from, r.subject.context}];
       if (r.messages.front().first_id <= last)
-        in_.fault(place_of(r) + " takes in a message of shard " + std::to_string(*r.arrived_from) + " that was taken in before.");
+        in_.fault(place_of(r) + " consumes a message from shard " + std::to_string(*r.arrived_from) + " that was already consumed.");
       last = r.messages.back().first_id;
     }
     if (r.scheduled) last_due_[r.scheduled->name] = r.scheduled->due;
@@ -171,7 +171,7 @@ class log_check {
   void consume(const journal_record& r) {
     const auto take_out = [&](const outbox_ref& ref) {
       if (outbox_.erase(ref) == 0)
-        in_.fault(place_of(r) + " settles " + name_of(ref) + ", which was not outstanding: it was settled before, or never put.");
+        in_.fault(place_of(r) + " completes " + name_of(ref) + ", which was not outstanding: it was already completed, or never sent.");
     };
     for (const auto& ref : r.consumed) take_out(ref);
     for (const auto& ref : r.confirmed) take_out(ref);
@@ -179,9 +179,9 @@ class log_check {
       if (timers_.erase({due, id}) == 0) in_.fault(place_of(r) + " fires timer " + name_of(id) + ", which was not set.");
     for (const auto& [due, ref] : r.cancelled)
       if (due > 0 ? timers_.erase({due, ref.id}) == 0 : outbox_.erase(ref) == 0)
-        in_.fault(place_of(r) + " cancels timer " + name_of(ref.id) + ", which did not wait.");
+        in_.fault(place_of(r) + " cancels timer " + name_of(ref.id) + ", which was not pending.");
     for (const auto id : r.dead_letters_removed)
-      if (dead_letters_.erase(id) == 0) in_.fault(place_of(r) + " takes away dead letter " + std::to_string(id) + ", which was not there.");
+      if (dead_letters_.erase(id) == 0) in_.fault(place_of(r) + " removes dead letter " + std::to_string(id) + ", which did not exist.");
   }
 
   void check_end() const {
@@ -196,11 +196,12 @@ class log_check {
     compare_table(
         in_, table::outbox, by_key, [](const auto& e) { return e.first; },
         [&](const auto& e, std::string_view stored) {
-          if (!is_as_recorded(in_, e.second.id, stored)) in_.fault("The outbox holds another " + name_of(e.second) + " than the journal.");
+          if (!is_as_recorded(in_, e.second.id, stored))
+            in_.fault("The outbox entry for " + name_of(e.second) + " differs from the journal.");
         },
-        [&](const auto& e) { in_.fault("The outbox lacks " + name_of(e.second) + ", which nobody has settled."); },
+        [&](const auto& e) { in_.fault("The outbox lacks " + name_of(e.second) + ", which is still outstanding."); },
         [&](std::string_view key) {
-          in_.fault("The outbox holds " + name_of(parse_outbox_key(key, in_.types)) + ", which the journal does not leave over.");
+          in_.fault("The outbox holds " + name_of(parse_outbox_key(key, in_.types)) + ", which is not outstanding in the journal.");
         });
   }
 
@@ -208,13 +209,12 @@ class log_check {
     compare_table(
         in_, table::timers, timers_, [](const auto& e) { return timer_key(e.first, e.second); },
         [&](const auto& e, std::string_view stored) {
-          if (!is_as_recorded(in_, e.second, stored))
-            in_.fault("The timers hold another timer " + name_of(e.second) + " than the journal.");
+          if (!is_as_recorded(in_, e.second, stored)) in_.fault("The stored timer " + name_of(e.second) + " differs from the journal.");
         },
         [&](const auto& e) { in_.fault("The timers lack timer " + name_of(e.second) + ", which has not fired."); },
         [&](std::string_view key) {
           in_.fault("The timers hold one of record " + std::to_string(key.size() == 20 ? tail_number(key.substr(8, 8)) : 0) +
-                    ", which the journal does not leave over.");
+                    ", which is not pending in the journal.");
         });
   }
 
@@ -225,7 +225,7 @@ class log_check {
           const auto r = read_record(in_.now, e, in_.types);
           if (!r || !r->dead_lettered ||
               encode_dead_letter(decode_dead_letter(stored, in_.types), in_.types) != encode_dead_letter(*r->dead_lettered, in_.types))
-            in_.fault("Dead letter " + std::to_string(e) + " is another than the journal's.");
+            in_.fault("Dead letter " + std::to_string(e) + " differs from the journal.");
         },
         [&](const auto& e) { in_.fault("Dead letter " + std::to_string(e) + " is missing."); },
         [&](std::string_view key) { in_.fault("Dead letter " + std::to_string(tail_number(key)) + " is not in the journal."); });
@@ -235,7 +235,7 @@ class log_check {
     for (const auto& [context, highest] : highest_) {
       const auto allocated = read_number(in_.now, table::meta, counter_key(in_.types.contexts[context])).value_or(0);
       if (allocated < highest)
-        in_.fault("The counter of " + in_.name_of(context, highest) + " stands at " + std::to_string(allocated) +
+        in_.fault("The counter of " + in_.name_of(context, highest) + " is at " + std::to_string(allocated) +
                   ": that number would be allocated again.");
     }
   }
@@ -243,14 +243,14 @@ class log_check {
   void check_arrivals() const {
     for (const auto& [lane, last] : arrived_)
       if (read_arrivals(in_.now, lane.first, in_.types.contexts[lane.second]) != last)
-        in_.fault("What came from shard " + std::to_string(lane.first) +
-                  " is noted as far as another message than the journal's last: it would be taken in twice, or not at all.");
+        in_.fault("The stored position of messages from shard " + std::to_string(lane.first) +
+                  " differs from the journal: a message would be consumed twice, or not at all.");
   }
 
   void check_schedules() const {
     for (const auto& [name, due] : last_due_)
       if (const auto mark = read_schedule_mark(in_.now, name); !mark || (mark->was_sent && mark->at != due))
-        in_.fault("The schedule '" + name + "' is not noted as the journal has it: a due time would fire twice, or not at all.");
+        in_.fault("The schedule '" + name + "' differs from the journal: a due time would fire twice, or not at all.");
   }
 
   const verify_scope& in_;
@@ -290,7 +290,7 @@ class books_check {
     for (std::size_t i = 0; i < in_.system.books.size(); ++i) {
       const auto& book = in_.system.books[i];
       for (const auto& d : sums_.of(i, {}, faults_of_a_book_max).oldest)
-        in_.fault("The book '" + book.name + "' does not balance, and nothing is under way: " + in_.name_of(book.context, d.number) +
+        in_.fault("The book '" + book.name + "' does not balance, and nothing is in progress: " + in_.name_of(book.context, d.number) +
                   " has " + std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
     }
   }
@@ -309,7 +309,7 @@ class books_check {
       if (!kept.decode(in.rest())) return;  // of other books than these: the node counts anew
       for (std::size_t i = 0; i < in_.system.books.size(); ++i)
         if (kept.fingerprint(i) != sums_.fingerprint(i))
-          in_.fault("The book '" + in_.system.books[i].name + "' is not what the journal leads to.");
+          in_.fault("The book '" + in_.system.books[i].name + "' does not match the journal.");
     });
   }
 
@@ -480,7 +480,7 @@ constexpr std::array figures{
     figure{"aggregates", "aggregates", &verify_report::aggregates},
     figure{"rows", "state rows", &verify_report::rows},
     figure{"viewRows", "view rows", &verify_report::view_rows},
-    figure{"viewRecordsBehind", "records that views have not taken in yet", &verify_report::view_records_behind},
+    figure{"viewRecordsBehind", "records that views have not applied yet", &verify_report::view_records_behind},
     figure{"indexEntries", "index entries", &verify_report::index_entries},
     figure{"outboxEntries", "messages outstanding", &verify_report::outbox_entries},
     figure{"timers", "timers", &verify_report::timers},
@@ -505,7 +505,8 @@ void append_list(std::string& out, std::string_view name, const std::vector<std:
 std::string advice_on(const verify_report& report) {
   if (report.clean() || !report.advice.empty()) return report.advice;
   return with_program_name(
-      "views are mended by 'crema verify --rebuild-views', anything else by 'crema restore --replay' from a backup or from this directory");
+      "views are repaired by 'crema verify --rebuild-views', anything else by 'crema restore --replay' from a backup or from this "
+      "directory");
 }
 
 }  // namespace
@@ -521,7 +522,7 @@ verify_report verify(const store& s, const system_declaration& system, const job
   verify_scope in{*now, system, types, partitions, report, totals};
   in.guarded([&] { look_at_builds(in); });
   if (being_made(*now) == making::views)
-    in.fault(with_program_name("The views were being made anew, and that was not finished; run 'crema verify --rebuild-views'."));
+    in.fault(with_program_name("A rebuild of the views was not finished; run 'crema verify --rebuild-views'."));
   check_every_value(in);
   parallel_checks rows(s, in, job, aggregates_max);
   books_check books(in);
@@ -541,11 +542,10 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
 }
 
 void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report) {
-  throw storage_error(storage_errc::corrupt,
-                      doubt + ", and it is not whole. The first of " + std::to_string(report.faults_total) +
-                          " faults: " + report.faults.front() +
-                          with_program_name(" 'crema verify' lists them; restore a backup, or what the journal still has, into a new "
-                                            "directory with 'crema restore'."));
+  throw storage_error(storage_errc::corrupt, doubt + ", and it is incomplete. The first of " + std::to_string(report.faults_total) +
+                                                 " faults: " + report.faults.front() +
+                                                 with_program_name(" 'crema verify' lists them; restore a backup, or the readable part of "
+                                                                   "the journal, into a new directory with 'crema restore'."));
 }
 
 void check_whole(store& s, const system_declaration& system, const job_options& job) {
@@ -565,7 +565,7 @@ std::string to_text(const verify_report& report) {
   if (report.faults_total > report.faults.size())
     out.append("… and ").append(std::to_string(report.faults_total - report.faults.size())).append(" more faults\n");
   const auto took = std::to_string(report.elapsed.count() / 1000) + "." + std::to_string(report.elapsed.count() % 1000 / 100) + " s";
-  if (report.clean()) return out + "clean: everything on disk is what the journal says (" + took + ")\n";
+  if (report.clean()) return out + "clean: everything on disk matches the journal (" + took + ")\n";
   return out + std::to_string(report.faults_total) + (report.faults_total == 1 ? " fault (" : " faults (") + took + "); " +
          advice_on(report) + "\n";
 }
@@ -592,7 +592,7 @@ std::string to_text(const restore_report& report) {
   for (const auto& service : report.paused)
     out.append("calls are paused: ")
         .append(service)
-        .append(with_program_name(", if the settings use it, until its data were compared; or see: crema calls resume\n"));
+        .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   return out;
 }

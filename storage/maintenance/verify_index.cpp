@@ -47,7 +47,7 @@ void name_strange_entries(const verify_scope& in) {
     if (const auto found = collections.find(finder.collection); found == collections.end())
       in.fault("A finder's index has an entry of a context or view that the system does not have.");
     else if (const auto keys = keys_of_stored_row(in, *found->second.second, id); keys && std::ranges::count(*keys, at->key()) == 0)
-      in.fault("A finder's index has an entry of " + found->second.first + "/" + std::to_string(id) + " that its row does not make.");
+      in.fault("A finder's index has an entry of " + found->second.first + "/" + std::to_string(id) + " that does not match its row.");
   }
 }
 
@@ -73,7 +73,7 @@ stored_index scan_index(const verify_scope& in) {
 
 void check_index(const verify_scope& in, const stored_index& stored) {
   if (stored.aggregate_keys != in.totals.aggregate_keys)
-    in.fault("The index has " + std::to_string(stored.aggregate_keys) + " keys of aggregates, the journal leads to " +
+    in.fault("The index has " + std::to_string(stored.aggregate_keys) + " keys of aggregates, but the journal implies " +
              std::to_string(in.totals.aggregate_keys) + ".");
   if (stored.digest == in.totals.index_digest) return;
   for (const auto& [id, collection] : compared_collections(in)) name_missing_entries(in, collection.first, *collection.second);

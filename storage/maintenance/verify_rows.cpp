@@ -148,7 +148,7 @@ class aggregates_check final : public rows_check {
           encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
               encode_row({0, a.version}, value(type, a.state));
       if (!same_answer || entry.fingerprint != r.idempotency->fingerprint || entry.at != r.at)
-        in_.fault(of + " keeps another answer than the journal's.");
+        in_.fault(of + " has a response that differs from the journal.");
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
@@ -165,8 +165,8 @@ class aggregates_check final : public rows_check {
 
     const auto bytes = in_.now.get(table::state, row_key(where, who.second));
     if (!bytes)
-      return in_.fault(in_.name_of(who.first, who.second) + " has no state row" + (archived ? " among those that are gone" : "") +
-                       ", but " + std::to_string(a.version) + " events in the journal.");
+      return in_.fault(in_.name_of(who.first, who.second) + " has no state row" + (archived ? " in the archive" : "") + ", but " +
+                       std::to_string(a.version) + " events in the journal.");
     ++in_.report.rows;
     compare_row(context, who, a, state, *bytes);
   }
@@ -178,17 +178,17 @@ class aggregates_check final : public rows_check {
     try {
       const auto header = decode_row_header(bytes);
       if (header.version != a.version)
-        in_.fault(of + " has version " + std::to_string(header.version) + ", the journal leads to " + std::to_string(a.version) + ".");
+        in_.fault(of + " has version " + std::to_string(header.version) + ", but the journal implies " + std::to_string(a.version) + ".");
       else if (header.sequence != a.last)
         in_.fault(of + " names record " + std::to_string(header.sequence) + " as its last, the journal has record " +
                   std::to_string(a.last) + ".");
       else if (header.created.ms != 0 && header.created != a.created)
-        in_.fault(of + " has another creation time than its first record.");
+        in_.fault(of + " has a different creation time than its first record.");
       // Written before a field was added, the bytes may differ while every field is the same. Values are not told: they may be personal.
       const auto row = decode_row(*context.state, who.second, bytes).row;
       for (const auto& f : context.state->fields)
         if (f.get(row.data()) != f.get(state.data()))
-          in_.fault(of + " has another '" + std::string(f.name) + "' than the journal leads to.");
+          in_.fault(of + " has a value of '" + std::string(f.name) + "' that differs from the journal.");
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
@@ -197,7 +197,7 @@ class aggregates_check final : public rows_check {
     ++in_.totals.aggregate_keys;
     const auto at = in_.now.open(table::index);
     if (!at->seek_before(key + '\0') || at->key() != key || tail_number(at->value()) != who.second)
-      in_.fault(in_.name_of(who.first, who.second) + " is not the one that is found under its key.");
+      in_.fault(in_.name_of(who.first, who.second) + " is not the aggregate that its key refers to.");
   }
 
   const verify_scope& in_;
@@ -225,7 +225,7 @@ void name_strange_rows(const verify_scope& in) {
     if (!has_history(in, context, id, at->value()))
       in.fault(of + " has no record in the journal.");
     else if (at->key() == row_key({false, stored}, id) && in.now.get(table::state, row_key(archive_of(stored), id)))
-      in.fault(of + " is there twice: in its collection and among those that are gone.");
+      in.fault(of + " is stored twice: in its collection and in the archive.");
   }
 }
 
@@ -251,7 +251,7 @@ void check_row_counts(const verify_scope& in) {
     const auto rows = in.totals.collection_rows[context.index];
     const auto counted = read_number(in.now, table::meta, row_count_key({false, context.id})).value_or(0);
     if (counted != rows && !context.is_removed)
-      in.fault("The count of '" + context.name + "' says " + std::to_string(counted) + " rows, the journal leads to " +
+      in.fault("The count of '" + context.name + "' says " + std::to_string(counted) + " rows, but the journal implies " +
                std::to_string(rows) + ".");
   }
 }
@@ -269,13 +269,13 @@ void look_at_builds(verify_scope& in) {
   for (auto& state : read_build_states(in.now)) {
     const auto* const declared = catalog.find(state.of);
     if (declared == nullptr) {
-      note(state.name, "is no longer declared; a node deletes what is left of it");
+      note(state.name, "is no longer declared; a node deletes its remaining data");
       state.phase = build_phase::removing;
     } else if (declared->complete.fingerprint != state.fingerprint) {
       note(declared->complete.name, "has changed and was not compared; a node rebuilds it");
       state.phase = build_phase::clearing;
     } else if (state.phase != build_phase::complete) {
-      note(state.name, "is being built, and a node goes on with it: " + state.progress());
+      note(state.name, "is being built, and a node continues the build: " + state.progress());
     }
     in.builds.emplace(state.of, std::move(state));
   }
@@ -290,7 +290,7 @@ void check_totals(const verify_scope& in) {
   const auto count = [&](table t, std::uint64_t expected, const std::string& what) {
     const auto there = in.now.count(t);
     if (there != expected)
-      in.fault("There are " + std::to_string(there) + " " + what + ", the journal leads to " + std::to_string(expected) + ".");
+      in.fault("There are " + std::to_string(there) + " " + what + ", but the journal implies " + std::to_string(expected) + ".");
     return there;
   };
   in.guarded([&] {

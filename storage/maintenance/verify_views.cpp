@@ -101,12 +101,12 @@ class expected_rows final : public row_store {
       if (is_matched(id)) return;
       const bool is_expected = spilled_.erase(id) > 0;
       (void)at.value();  // a wrong checksum is the better message
-      in_.fault(of(id) + " is not what the journal leads to" + (is_expected ? "." : ": there should be none."));
+      in_.fault(of(id) + " does not match the journal" + (is_expected ? "." : ": there should be none."));
     });
     for (const auto& [id, row] : spilled_) in_.fault(of(id) + " is missing.");
     for (const auto& [key, number] : {std::pair(row_count_key(resource_.id), rows), {view_number_key(resource_.id.id), last_number_}})
       if (read_number(in_.now, table::meta, key).value_or(0) != number)
-        in_.fault("The number '" + key + "' of view '" + view_.name + "' is not what the journal leads to.");
+        in_.fault("The number '" + key + "' of view '" + view_.name + "' does not match the journal.");
   }
 
  private:
@@ -200,7 +200,7 @@ class view_check final : public rows_check {
     for (const auto& r : shown_.take_in(record)) shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
-    in_.fault("The view '" + view_.name + "' cannot take in " + place_of(*record) + " and was not compared: " + e.what() + ".");
+    in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
     has_ended_ = true;
   }
 

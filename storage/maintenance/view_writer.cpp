@@ -68,8 +68,8 @@ void view_writer::apply(context_views& views, const record_batch& batch) {
     try {
       views.made.apply(record);
     } catch (const storage_error&) { throw; } catch (const std::exception& e) {
-      views.failure = "the views of '" + views.name + "' cannot take in record " + std::to_string(record->sequence) + " (" + e.what() +
-                      "); they stand before it now. Mend the projection, then rebuild again";
+      views.failure = "the views of '" + views.name + "' cannot apply record " + std::to_string(record->sequence) + " (" + e.what() +
+                      "); they stopped before it. Fix the projection, then rebuild again";
       return;
     }
     if (++views.unwritten == records_per_commit) write(views);

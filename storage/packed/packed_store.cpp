@@ -85,7 +85,7 @@ class entry_walk {
     const auto& how = read_shape(head);
     const bool number = (how.flags & ends_in_number) != 0;
     if (how.shared > size_ || how.shared + how.rest.size() + (number ? number_bytes : 0) > max_key_bytes)
-      throw decode_error("a block of entries has a key that cannot be");
+      throw decode_error("a block of entries has an invalid key");
     continues_ = false;
     size_ = how.shared;
     for (const char c : how.rest) key_[size_++] = c;  // a few
@@ -121,7 +121,7 @@ class entry_walk {
     auto& here = shapes_[read_ % entry_writer::shapes_kept];
     if ((head & 1U) != 0) {
       const auto back = head >> 1U;
-      if (back == 0 || back > read_) throw decode_error("an entry is like one that is not there");
+      if (back == 0 || back > read_) throw decode_error("an entry refers to a missing entry");
       here = shapes_[(read_ - back) % entry_writer::shapes_kept];
     } else {
       const auto length = in_.varint();
@@ -163,7 +163,7 @@ auto readable(Read read) {
     return read();
   } catch (const decode_error& e) {
     throw storage_error(storage_errc::corrupt, "A block of index entries is damaged (" + std::string(e.what()) +
-                                                   with_program_name("): restore a backup, or make the index anew with crema restore."));
+                                                   with_program_name("): restore a backup, or rebuild the index with crema restore."));
   }
 }
 

@@ -103,7 +103,7 @@ build_state build::fill_view(commit_item& item, std::uint64_t size) {
     try {
       view->apply(record);
     } catch (const std::exception& e) {
-      throw std::runtime_error("the view cannot take in record " + std::to_string(view->failed_at()) + ": " + e.what());
+      throw std::runtime_error("the view cannot apply record " + std::to_string(view->failed_at()) + ": " + e.what());
     }
     --left;
   }

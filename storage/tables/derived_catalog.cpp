@@ -91,7 +91,7 @@ std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_
 
 rejection declared_otherwise() {
   return {rejection_kind::building,
-          "The node that leads declares this view or finder differently, or not at all. It is built when a node of this version leads.",
+          "The leader declares this view or finder differently, or not at all. It is built when a node of this version leads.",
           {},
           read_again_after_ms};
 }

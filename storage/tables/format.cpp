@@ -21,7 +21,7 @@ void check_version(const snapshot& s) {
   const auto version = read_number(s, table::meta, "format").value_or(0);
   if (version == format_version) return;
   refuse_format("this data has format " + std::to_string(version) + ", this crema reads format " + std::to_string(format_version) +
-                "; use the crema that wrote it, or begin anew in another --data directory");
+                "; use the crema that wrote it, or start with another --data directory");
 }
 
 // Key and values. FROZEN.
@@ -29,8 +29,7 @@ constexpr std::string_view making_key = "making", making_restored = "restored", 
 
 void refuse_unfinished_restore(const snapshot& s) {
   if (being_made(s) == making::restored)
-    refuse_format(
-        with_program_name("this data was being restored, and that was not finished; run 'crema restore' again, into a new directory"));
+    refuse_format(with_program_name("this data is from a restore that was not finished; run 'crema restore' again, into a new directory"));
 }
 
 void check_origin(const snapshot& s, const system_declaration& system) {
@@ -44,8 +43,7 @@ void check_origin(const snapshot& s, const system_declaration& system) {
 void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
                     shard_place in) {
   if (!is_empty(tx))  // whatever has entries has had a format from its first commit on
-    throw storage_error(storage_errc::corrupt,
-                        "this data is not whole: it does not say what format it has; restore a backup into a new directory");
+    throw storage_error(storage_errc::corrupt, "this data is incomplete: it has no format version; restore a backup into a new directory");
   tx.put(table::meta, "format", number_key(format_version));
   tx.put(table::meta, "system", system.name);
   tx.put(table::meta, "partitions", number_key(partitions));
@@ -128,8 +126,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
   const auto tx = s.write();
   refuse_unfinished_restore(*tx);
   if (being_made(*tx) == making::views)
-    refuse_format(with_program_name(
-        "the views of this data were being made anew, and that was not finished; run 'crema verify --rebuild-views' on it"));
+    refuse_format(with_program_name("a rebuild of this data's views was not finished; run 'crema verify --rebuild-views' on it"));
   if (tx->get(table::meta, "format")) {
     check_version(*tx);
     check_origin(*tx, system);
@@ -172,7 +169,7 @@ std::optional<std::string> find_history(const store& s) { return std::optional<s
 
 std::string history_of(const store& s) {
   auto id = find_history(s);
-  if (!id) refuse_format("this data does not name its history, so it is not whole; restore it from a backup");
+  if (!id) refuse_format("this data has no history id, so it is incomplete; restore it from a backup");
   return *std::move(id);
 }
 

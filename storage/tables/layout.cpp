@@ -111,7 +111,7 @@ std::size_t first_value_length(std::string_view key) {
     return key[1] == index_decimal ? 13 : 9;
   }
   const auto end = key.find('\0', 1);
-  if (key.front() != index_by_text || end == std::string_view::npos) throw decode_error("an index key is of no known kind");
+  if (key.front() != index_by_text || end == std::string_view::npos) throw decode_error("an index key is of an unknown kind");
   return text_length(end - 1);
 }
 
@@ -311,7 +311,7 @@ std::string describe_entry(table t, std::string_view key) {
     case table::outbox:
       return "the entry of record " + number(4, 8) + ", index " + number(12, 4) + ", for context " + number(0, 2) + in_table;
     case table::timers: return "the timer of record " + number(8, 8) + ", index " + number(16, 4) + in_table;
-    case table::idempotency: return "the answer under the key " + to_hex(key) + in_table;
+    case table::idempotency: return "the response for the key " + to_hex(key) + in_table;
     case table::deadletters: return "the entry " + number(0, 8) + in_table;
     case table::meta:
     case table::applied:

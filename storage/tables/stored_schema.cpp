@@ -55,7 +55,7 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
   std::string list;
   for (const auto& [what, count] : stuck) list.append(list.empty() ? "" : ", ").append(std::to_string(count)).append(" of ").append(what);
   refuse_format(
-      "this version could not deliver messages or timers that wait: " + list +
+      "this version could not deliver pending messages or timers: " + list +
       with_program_name(
           ". Keep their context, command, call, policy or notification in the declaration until 'crema outbox' shows none of them"));
 }
@@ -102,7 +102,7 @@ void check_schema_to_restore(const snapshot& s, const system_declaration& system
   std::string all;
   for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
   if (!all.empty())
-    refuse_format("this version would misread the stored data. Run the version that wrote them, or mend the declaration:" + all);
+    refuse_format("this version would misread the stored data. Run the version that wrote it, or fix the declaration:" + all);
   check_waiting_messages(s, system);
 }
 

@@ -218,7 +218,7 @@ detail::any_projection::~any_projection() = default;
 
 void detail::any_projection::take(const value& event, std::uint64_t id, call_site where) {
   const auto* handler = parts_->view.projection_of(event.type());
-  if (handler == nullptr) throw failure("the view '" + parts_->view.name + "' does not take " + std::string(event.type().name), where);
+  if (handler == nullptr) throw failure("the view '" + parts_->view.name + "' does not handle " + std::string(event.type().name), where);
   handler->apply(parts_->rows, event.data(), {id, ++parts_->offset, default_time});
 }
 

@@ -68,7 +68,7 @@ std::uint64_t number_in(std::string_view text, std::string_view whole) {
   std::uint64_t n = 0;
   const auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), n);
   if (ec != std::errc{} || end != text.data() + text.size())
-    throw std::invalid_argument("'" + std::string(whole) + "' is no fault: KIND@STEP:PICK is expected, as in crash@120:7");
+    throw std::invalid_argument("'" + std::string(whole) + "' is not a fault: KIND@STEP:PICK is expected, as in crash@120:7");
   return n;
 }
 

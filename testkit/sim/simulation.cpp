@@ -123,7 +123,7 @@ class seeded_run {
       live(trouble);
       out_.struck = trouble.struck();
       out_.cases = outside_.cases();
-    } catch (const storage::storage_error& e) { out_.found.add("what is there cannot be read: ", e.what()); }
+    } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
     return std::move(out_);
   }
 
@@ -188,7 +188,7 @@ class seeded_run {
 
   bool somebody_waits() const { return !people_.content() || outside_.waits_for_a_node(); }
   std::string rest_lacks() {
-    auto lacks = somebody_waits() ? "somebody still waits" : site_->rest_lacks();
+    auto lacks = somebody_waits() ? "a client is still waiting" : site_->rest_lacks();
     return lacks.empty() && outside_.until_next() ? "a service still has something to do" : lacks;
   }
   // Faults have ceased: within a bound of virtual time nothing is left to do. Pauses grow while there are only timers to wait for.
@@ -212,7 +212,7 @@ class seeded_run {
       pause = somebody_waits() || site_->works() ? shortest : std::min(pause * (has_calls ? 4 : 2), longest);
       take_step(pause);
     }
-    out_.found.expect(lacks.empty(), "it does not come to rest: ", lacks);
+    out_.found.expect(lacks.empty(), "the system does not become idle: ", lacks);
   }
   // A node's periodic work keeps pauses short, so a back-off of hours would take more steps than a run has.
   void skip_back_off() {

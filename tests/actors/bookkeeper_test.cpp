@@ -155,7 +155,7 @@ TEST_CASE("books: given sums that were written down wrong, then verify finds the
   const auto quietly = [](const std::string&, std::uint64_t) {};
   const auto report = storage::verify(*n.disk(), n.system(), quietly);
   REQUIRE_FALSE(report.clean());
-  CHECK(report.faults[0] == "The book 'payments' is not what the journal leads to.");
+  CHECK(report.faults[0] == "The book 'payments' does not match the journal.");
   CHECK(storage::rebuild_and_verify(*n.disk(), n.system(), quietly).clean());
   n.start();
   n.run_until_idle();
@@ -174,7 +174,7 @@ TEST_CASE("books: given events that break a rule, when nothing is under way, the
   entries.pop_back();  // as if no payment had been recorded
   const auto report = storage::verify(*n.disk(), strict, [](const std::string&, std::uint64_t) {});
   REQUIRE(report.faults.size() == 1);
-  CHECK(report.faults[0] == "The book 'payments' does not balance, and nothing is under way: order/1 has 1 orders and 0 payments.");
+  CHECK(report.faults[0] == "The book 'payments' does not balance, and nothing is in progress: order/1 has 1 orders and 0 payments.");
 }
 
 TEST_CASE("books: given a bookkeeper that is killed while orders come, then nothing is missed and nothing counts twice") {

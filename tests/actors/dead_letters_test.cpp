@@ -110,7 +110,7 @@ TEST_CASE("dead letters: given a request whose key was answered since, is used n
   SECTION("answered") {
     n.give_up(its_key);
     CHECK_FALSE(n.ask("account", {}, deposit{7, "t"}, its_key).refused);
-    n.check_refuses("has been answered since");
+    n.check_refuses("already has a response");
     CHECK(n.rows_in(storage::table::state) == 2);
   }
   SECTION("in use") {

@@ -173,7 +173,7 @@ TEST_CASE("actions: given a state that does not offer one, then a request is ref
   const auto again = n.ask("party", id, leave{});
   REQUIRE(again.refused);
   CHECK(again.refused->kind == rejection_kind::conflict);
-  CHECK(again.refused->detail == "In its present state, party 1 does not offer 'leave'. Its _links name the actions that it offers.");
+  CHECK(again.refused->detail == "In its current state, party 1 does not offer 'leave'. Its _links name the actions that it offers.");
   CHECK(std::ranges::count(n.event_names(), "Left") == 1);
 }
 

@@ -77,7 +77,7 @@ TEST_CASE("fault target: what names nothing is refused with what there is") {
   CHECK_THAT(why("account/projector"), Catch::Contains("supervisor, bulkhead"));
   CHECK_THAT(why("account/0"), Catch::Contains("account/17"));
   CHECK_THAT(why("desk/3"), Catch::Contains("projector, calls"));
-  CHECK_THAT(why(""), Catch::Contains("no context"));
+  CHECK_THAT(why(""), Catch::Contains("not a context"));
 }
 
 TEST_CASE("fault: what does not fit together is refused with the field and the fix") {
@@ -101,7 +101,7 @@ TEST_CASE("fault: what does not fit together is refused with the field and the f
   refused({{"target", "account/supervisor"}, {"kind", "stall"}}, "target", "projector");
   refused({{"target", "account"}, {"kind", "torn"}}, "target", "must be the journal");
   refused({{"target", "node"}, {"kind", "jump"}}, "byMs", "3600000");
-  refused({{"target", "node"}, {"kind", "zombie"}, {"byMs", 1}}, "byMs", "jump only");
+  refused({{"target", "node"}, {"kind", "zombie"}, {"byMs", 1}}, "byMs", "only to jump");
   refused({{"target", "node"}, {"kind", "zombie"}, {"count", 1}}, "count", "leave it out");
   refused({{"target", "node"}, {"kind", "kill"}, {"rate", 0.5}}, "rate", "leave it out");
 }

@@ -127,7 +127,7 @@ TEST_CASE("notifications: given a try too many, then it is a dead letter, replay
   const auto letter = only_dead_letter(n);
   CHECK(letter["attempts"] == 3);
   CHECK(letter["message"] == "notification");
-  CHECK(letter["error"] == "tried 3 times (notify.attemptsMax); at last: not now");
+  CHECK(letter["error"] == "tried 3 times (notify.triesMax); last error: not now");
   check_at_rest(n);
   n.crash();
   n.run_until_idle();
@@ -152,7 +152,7 @@ TEST_CASE("notifications: given one that is too old, then it is a dead letter, a
   n.advance(milliseconds(1000));
   CHECK(n.node().inspect("deadletters").empty());
   n.advance(milliseconds(1100));
-  CHECK(only_dead_letter(n)["error"] == "older than notify.ageMaxMs; at last: not now");
+  CHECK(only_dead_letter(n)["error"] == "older than notify.ageMaxMs; last error: not now");
   check_at_rest(n);
 }
 

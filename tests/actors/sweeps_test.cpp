@@ -155,7 +155,7 @@ TEST_CASE("sweeps: a mistake in the declaration is named") {
   using builder = policy_builder<inventory_begun>;
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findAll"); }), Catch::Contains("needs a finder 'findAll' of 'box'"));
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo"); }), Catch::Contains("needs 1 arguments"));
-  CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo", "red"); }), Catch::Contains("no value of 'size'"));
+  CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo", "red"); }), Catch::Contains("not a value of 'size'"));
 }
 
 }  // namespace crema::sweeps_test

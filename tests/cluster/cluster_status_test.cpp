@@ -52,27 +52,27 @@ TEST_CASE("it says what a further loss would mean, before the node that is lost"
 
   v.links["n2"].up = false;
   v.agreement.leader = 0;
-  CHECK(problems(v).front().starts_with("No node leads"));
+  CHECK(problems(v).front().starts_with("There is no leader"));
   CHECK(show(v).at("status") == "DOWN");
   v.shard = 4;
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 reaches 1 of the 3 voters."));
   v.who = {};
-  CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not heard of one since its start."));
+  CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not seen a leader since it started."));
 }
 
 TEST_CASE("it says whose disk has no room, also to nodes that know of that from a report only") {
   auto v = three_nodes();
   v.reports["n3"].has_room = false;
   v.reports["n3"] = decode<node_report>(encode(v.reports["n3"]));
-  CHECK(problems(v) == strings{"n3 has no room for changes on its disk, and leads only where no other node can. Make room on it."});
+  CHECK(problems(v) == strings{"n3 has a full disk, and leads only if no other node can. Free disk space."});
 }
 
 TEST_CASE("it names a link between two other nodes that is down, unless one of them has just started") {
   auto v = three_nodes();
   v.reports["n3"].reaches.erase("n2");
-  CHECK(problems(v) == strings{"The link from n3 to n2 is down."});
+  CHECK(problems(v) == strings{"The connection from n3 to n2 is down."});
   v.reports["n2"].reaches.erase("n3");
-  CHECK(problems(v) == strings{"The link between n2 and n3 is down."});
+  CHECK(problems(v) == strings{"The connection between n2 and n3 is down."});
   v.reports["n2"].up_ms = 2999;
   CHECK(problems(v).empty());
 }
@@ -95,7 +95,7 @@ TEST_CASE("it names who is far behind, has a full disk or another version, or le
     CHECK(problems(v).empty());
     v.agreement.committed = 10'501;
     CHECK(problems(v).size() == 3);
-    CHECK(problems(v).front() == "n1 is 10001 entries behind, and catches up.");
+    CHECK(problems(v).front() == "n1 is 10001 entries behind, and is catching up.");
   }
   SECTION("disk") {
     v.reports["n3"].disk_free_bytes = 1ULL << 30U;
@@ -111,7 +111,7 @@ TEST_CASE("it names who is far behind, has a full disk or another version, or le
     v.drained = {"n3"};
     CHECK(problems(v).empty());
     v.drained = {"n2"};
-    CHECK(problems(v) == strings{"n2 is drained, and leads: no other node can."});
+    CHECK(problems(v) == strings{"n2 is drained, but still leads because no other node can."});
   }
 }
 
@@ -133,7 +133,7 @@ TEST_CASE("drain: a node that keeps its replica can be stopped once a current ma
 TEST_CASE("drain: a node that the majority needs cannot be stopped") {
   auto v = three_nodes();
   v.drained = {"n1", "n3"};
-  CHECK(judge_stop(v, "n1").reason == "Without n1, 1 of 3 voters would remain, which is no majority. n3 is drained, too.");
+  CHECK(judge_stop(v, "n1").reason == "Without n1, 1 of 3 voters would remain, which is not a majority. n3 is drained, too.");
   v.drained = {"n1"};
   v.links["n3"].up = false;
   CHECK(judge_stop(v, "n1").state == stop_state::unsafe);

@@ -18,7 +18,7 @@ TEST_CASE("invariants: each violation is named") {
     } catch (const std::logic_error& e) { return std::string(e.what()).substr(invariant_violated.size()); }
   };
   CHECK(after([](auto& o) { o.applied = 21; }) == "only committed entries of the log are applied");
-  CHECK(after([](auto& o) { o.applied = 19; }) == "a commit is never taken back");
+  CHECK(after([](auto& o) { o.applied = 19; }) == "a commit is never rolled back");
   CHECK(after([](auto& o) { o.raft.term = 6; }) == "the term never decreases");
   CHECK(after([](auto& o) { o.raft.leader = 2; }) == "a term has one leader");
   CHECK(after([](auto& o) { o.raft.as = role::follower; }) == "only a leader runs actors");

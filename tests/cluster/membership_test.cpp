@@ -56,7 +56,7 @@ TEST_CASE("membership: given a voter whose disk has no room, then the lead does 
   membership m;
   m.hear(2, now);
   m.note_room("n2", false);
-  CHECK(m.heir(*leader, "n2", now).why().detail.find("make room") != std::string::npos);
+  CHECK(m.heir(*leader, "n2", now).why().detail.find("free disk space") != std::string::npos);
   m.note_room("n2", true);
   CHECK(*m.heir(*leader, "n2", now) == 2U);
 }

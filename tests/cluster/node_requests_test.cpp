@@ -96,13 +96,13 @@ TEST_CASE("node requests: given nobody who answers, then whoever waits is told s
     all.pass(4'999);
     CHECK(t->times == 0);
     all.pass(1);
-    CHECK(t->refused.starts_with("No node that leads"));
+    CHECK(t->refused.starts_with("Only the leader has this information, and no leader"));
   }
   SECTION("it cannot be reached") {
     all.cut_off = "n2";
     const auto t = all.ask_leader("n1");
     all.pass(5'000);
-    CHECK(t->refused.starts_with("No node that leads"));
+    CHECK(t->refused.starts_with("Only the leader has this information, and no leader"));
   }
   SECTION("its link goes down") {
     const auto t = all.ask_leader("n1");

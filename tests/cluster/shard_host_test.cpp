@@ -327,7 +327,7 @@ TEST_CASE("a node whose disk has no room gives up the lead, and gets it back onl
   REQUIRE(eventually([&] { return t.leader() != full; }));
   t.put("a", "2");
   CHECK(eventually([&] { return t.get(full, "a") == "2"; }));  // it follows
-  REQUIRE(eventually([&] { return t.change(full, node_change::lead).find("no room") != std::string::npos; }));
+  REQUIRE(eventually([&] { return t.change(full, node_change::lead).find("is full") != std::string::npos; }));
 
   // Of the two that are left, the other one leads.
   const auto second = t.leader();

@@ -417,7 +417,7 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
     node.restart()
     assert Caller(node, new).get("/orders").status_code == 200
     never = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", f"security.keysUrl={node.settings['security.keysUrl']}")
-    assert never.returncode != 0 and "security.keysUrl: no keys come from" in never.stderr
+    assert never.returncode != 0 and "security.keysUrl: cannot fetch keys from" in never.stderr
 
 
 def test_a_public_address_needs_tokens_and_tls(tmp_path, secrets, token):
@@ -542,7 +542,7 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
     assert mine.get("/drinks").status_code == 403
     assert Caller(node, token("barista")).get("/drinks/1").status_code == 404
 
-    for wrong, why in (({"drinks": [{"role": "barista", "may": ["drink"]}]}, "'drink' in 'drinks', which nobody can"),
+    for wrong, why in (({"drinks": [{"role": "barista", "may": ["drink"]}]}, "'drink' in 'drinks', but there is no such operation"),
                        ({"drinks": [{"role": "barista", "may": ["read"], "own": "phone"}]}, "there is no field"),
                        ({"drinks": [{"role": "customer", "may": ["read"], "owns": "phoneNumber"}]}, "a grant has no 'owns'"),
                        ({"cups": []}, "there is no collection 'cups'")):

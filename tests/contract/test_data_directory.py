@@ -90,13 +90,13 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     data = node.data / "data.mdb"
     kept = data.read_bytes()
     data.write_bytes(b"")
-    assert "is empty: what was in it is lost; restore a backup" in refused(node)
+    assert "is empty: its contents are lost; restore a backup" in refused(node)
     assert data.stat().st_size == 0
     data.unlink()
-    assert "is missing where there was one; restore a backup" in refused(node)
+    assert "is missing from an initialized directory; restore a backup" in refused(node)
     assert not data.exists()
     data.write_bytes(kept[: len(kept) // 2])
-    assert "is not whole (it ends before what is in it)" in refused(node)
+    assert "is incomplete (it is shorter than its contents require)" in refused(node)
     data.write_bytes(kept)
     node.start()
     assert total(node, "orders") == 1
@@ -136,7 +136,7 @@ def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_
             copy.stop()
             assert run("verify", "--data", copy.data).returncode == 0
         else:
-            assert "not whole" in why or "damaged" in why, why
+            assert "is incomplete" in why or "damaged" in why, why
             assert start_or_refusal(copy) is not None  # it was not taken for whole the second time either
 
 
@@ -149,10 +149,10 @@ def test_a_killed_nodes_copy_is_checked_and_served(make_node):
     copy = make_node(name="copy", started=False)
     shutil.copytree(node.data, copy.data)
     copy.start()
-    assert "all of it is checked before 'cafeteria' is served" in copy.tail()
+    assert "all data is verified before 'cafeteria' is served" in copy.tail()
     assert total(copy, "orders") == 20
     node.start()
-    assert "is checked before" not in node.tail()
+    assert "is verified before" not in node.tail()
 
 
 def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_node):
@@ -177,7 +177,7 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
             continue
         tried += 1
         why = refused(copy)
-        assert f"and it is not whole. The first of {damaged['faultsTotal']} faults: {damaged['faults'][0]}" in why, why
+        assert f"and it is incomplete. The first of {damaged['faultsTotal']} faults: {damaged['faults'][0]}" in why, why
         if tried == 5:
             break
     assert tried == 5

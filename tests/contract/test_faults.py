@@ -94,8 +94,8 @@ def test_a_slow_payment_is_slow_and_counted(node, phone):
     assert fired(node, fault) >= 1
     line = next(text for text in node.get("/actuator/prometheus").text.splitlines() if text.startswith('crema_faults_fired_total{kind="slow"}'))
     assert float(line.split()[-1]) >= 1
-    assert "an injected fault struck" in (node.data / "logs" / "crema.log").read_text() or wait_until(
-        lambda: "an injected fault struck" in (node.data / "logs" / "crema.log").read_text(), what="the line in the log")
+    assert "an injected fault fired" in (node.data / "logs" / "crema.log").read_text() or wait_until(
+        lambda: "an injected fault fired" in (node.data / "logs" / "crema.log").read_text(), what="the line in the log")
 
 
 def test_a_payment_that_throws_fails_the_order_and_keeps_nothing(node, phone):
@@ -192,11 +192,11 @@ def test_a_shard_that_is_no_number_is_refused(node):
 def test_the_command_line_adds_lists_and_clears(node):
     at = ["--url", node.base, "--token", "drill"]
     added = run("fault", "add", "order->payment", "--kind", "drop", "--rate", "0.1", "--for", "30s", *at)
-    assert added.returncode == 0 and "is on: drop at order->payment" in added.stdout
+    assert added.returncode == 0 and "is active: drop at order->payment" in added.stdout
     listed = run("fault", "list", *at)
     assert "order->payment" in listed.stdout and "drop" in listed.stdout
     assert run("fault", "list", "--url", node.base).returncode == 1
     refused = run("fault", "add", "order", "--kind", "drop", *at)
-    assert refused.returncode == 1 and "a link between two contexts" in refused.stderr
+    assert refused.returncode == 1 and "a route between two contexts" in refused.stderr
     assert run("fault", "clear", *at).stdout == "No faults are left.\n"
     assert run("fault", "list", *at).stdout == "There are no faults.\n"

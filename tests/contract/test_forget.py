@@ -25,7 +25,7 @@ def restored(make_node, tmp_path):
         there = Node(tmp_path / "new", system=system)
         said = run("restore", node.data, "--data", there.data, *[word for one in whom for word in ("--forget", one)])
         assert said.returncode == 0, said.stderr
-        assert "forgotten: what is personal in" in said.stdout
+        assert "forgotten: personal data in" in said.stdout
         checked = run("verify", "--system", system, "--data", there.data)
         assert checked.returncode == 0, checked.stdout + checked.stderr
         return there.start()
@@ -127,8 +127,8 @@ def test_nothing_is_written_where_nobody_is_found(make_node, tmp_path):
     order(node, OTHERS)
     nothing_under_way(node)
     node.stop()
-    for whom, why in ((f"phoneNumber={HIS}", "there is nothing of"), ("qty=2", "there are email, ")):
+    for whom, why in ((f"phoneNumber={HIS}", "no data matches"), ("qty=2", "there are email, ")):
         said = run("restore", node.data, "--data", tmp_path / "to", "--forget", whom)
         assert said.returncode == 1 and why in said.stderr, said.stderr
     planned = run("restore", node.data, "--data", tmp_path / "to", "--forget", f"phoneNumber={OTHERS}", "--dry-run")
-    assert planned.returncode == 0 and "forgotten: what is personal in 4 aggregates" in planned.stdout
+    assert planned.returncode == 0 and "forgotten: personal data in 4 aggregates" in planned.stdout

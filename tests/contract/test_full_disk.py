@@ -47,7 +47,7 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
     assert node.get("/actuator/health").json()["components"]["storage"]["status"] == "DOWN"
     assert total(node, "orders") == total(node, "drinks") == placed
     log = node.data / "logs" / "crema.log"
-    wait_until(lambda: "the disk has no room for more" in log.read_text(), LOOK_DEADLINE_S, "the line in the log")
+    wait_until(lambda: "the disk is full" in log.read_text(), LOOK_DEADLINE_S, "the line in the log")
 
     ballast.unlink()
     wait_until(node.is_ready, LOOK_DEADLINE_S, "readiness")

@@ -52,7 +52,7 @@ def test_it_follows_a_node_that_is_killed_and_stopped_and_is_served(make_node, t
     place(served)
     served.stop()
     said = backup(node, copy, "--incremental")
-    assert said.returncode == 1 and "make a whole backup into a new directory" in said.stderr, said
+    assert said.returncode == 1 and "make a full backup into a new directory" in said.stderr, said
 
 
 def test_one_that_is_under_way_when_the_node_is_killed_is_whole_and_is_completed(make_node, tmp_path):
@@ -94,9 +94,9 @@ def test_what_cannot_be_brought_up_to_date_says_what_to_do(make_node, tmp_path):
         return answer.status_code, answer.json()["detail"]
 
     status, why = refusal(copy)
-    assert status == 409 and "make a whole backup into a new directory, and raise data.logKeptBytes" in why
+    assert status == 409 and "make a full backup into a new directory, and raise data.logKeptBytes" in why
     status, why = refusal(node.data)
     assert status == 409 and "open" in why
     status, why = refusal(tmp_path / "nothing")
-    assert status == 422 and "make a whole one first, without --incremental" in why
+    assert status == 422 and "make a full backup first, without --incremental" in why
     assert not (tmp_path / "nothing").exists()

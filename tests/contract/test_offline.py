@@ -42,8 +42,8 @@ def crema(*arguments):
 def test_verify_of_a_cut_file_names_the_places(cut):
     said = crema("verify", "--data", cut)
     assert said.returncode == 1, said.stderr
-    assert re.search(r"^FAULT: Page \d+ of .* is behind the end of the file, which was cut short\.$", said.stdout, re.MULTILINE), said.stdout
-    assert "nothing else was looked at" in said.stdout and "restore" in said.stdout
+    assert re.search(r"^FAULT: Page \d+ of .* is beyond the end of the file, which was truncated\.$", said.stdout, re.MULTILINE), said.stdout
+    assert "nothing else was checked" in said.stdout and "restore" in said.stdout
     assert "clean" not in said.stdout
 
 
@@ -79,7 +79,7 @@ def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
     assert verified.returncode == 1
     assert verified.stdout.startswith("FAULT: Page ") or verified.stderr.startswith("crema: "), (verified.stdout, verified.stderr)
     restored = crema("restore", copy, "--data", to)
-    if "makes everything else anew" in verified.stdout:
+    if "rebuilds everything else" in verified.stdout:
         assert restored.returncode == 0 and crema("verify", "--data", to).returncode == 0, restored.stderr
     else:
         assert restored.returncode == 1 and restored.stderr.startswith("crema: "), restored.stderr
@@ -91,7 +91,7 @@ def test_a_target_that_is_not_in_the_journal_is_refused_with_the_range(data, tmp
     for target in ("99999999", "0"):
         said = crema("restore", data, "--data", tmp_path / "to", "--to", target)
         assert said.returncode == 1
-        assert f"--to {target} is no event of this journal: offsets are from 1 to {last}" in said.stderr
+        assert f"--to {target} is not an event of this journal: offsets are from 1 to {last}" in said.stderr
     assert not (tmp_path / "to").exists()
 
 
@@ -136,7 +136,7 @@ def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
             file.write(bytes(4096))
         report = json.loads(crema("verify", "--data", copy, "--json").stdout)
         tried += 1
-        if not report["clean"] and "makes everything else anew" in report["advice"]:
+        if not report["clean"] and "rebuilds everything else" in report["advice"]:
             to = tmp_path / f"to{page}"
             said = crema("restore", copy, "--data", to)
             assert said.returncode == 0, said.stderr

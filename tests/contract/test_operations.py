@@ -212,7 +212,7 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
     node.context("drink").start()
     drink_of(node, order_id)
     nothing_under_way(node)
-    assert "No message waits" in run("outbox", "--url", node.base).stdout
+    assert "No messages are waiting" in run("outbox", "--url", node.base).stdout
 
 
 @pytest.mark.one_shard

@@ -168,7 +168,7 @@ def test_a_stop_with_too_few_descriptors_ends(make_node):
     node.output.touch()
     with open(node.output, "ab") as out:
         launch(node, stdout=out, stderr=out, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64)))
-    wait_until(lambda: "fewer descriptors than" in node.tail(), what="a warning at the start")
+    wait_until(lambda: "the file descriptor limit is too low for" in node.tail(), what="a warning at the start")
     order_id = place(node)
     waiting = [socket.create_connection(("127.0.0.1", node.port)) for _ in range(100)]
     wait_until(lambda: len(os.listdir(f"/proc/{node.process.pid}/fd")) >= 64, what="no descriptor left")

@@ -95,7 +95,7 @@ def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
         wait_until(lambda: node.get(slow, headers=TOKEN).json()["fired"] == 1, what="a payment on its way")
         throws = add(node, target="payment", kind="throw")
         assert node.post("/actuator/contexts/order/stop", headers=TOKEN).status_code == 200
-    assert order.result().status_code == 500 and "is being undone" in order.result().json()["detail"]
+    assert order.result().status_code == 500 and "are being undone" in order.result().json()["detail"]
 
     def undos():
         contexts = node.get("/actuator/supervisors").json()["children"]

@@ -170,7 +170,7 @@ TEST_CASE("declaration: each further form of a create has a required member of i
   };
   CHECK_NOTHROW(built_with("", "leaves"));
   CHECK_THROWS_WITH(built_with("size", ""), Contains("declare the plain form before it"));
-  for (const auto* member : {"", "size"}) CHECK_THROWS_WITH(built_with("", member), Contains("cannot be told from 'pour'"));
+  for (const auto* member : {"", "size"}) CHECK_THROWS_WITH(built_with("", member), Contains("cannot be distinguished from 'pour'"));
   for (const auto* member : {"price", "milk"}) CHECK_THROWS_WITH(built_with("", member), Contains("does not require"));
 }
 
@@ -259,7 +259,7 @@ TEST_CASE("declaration: a policy that tells a command nobody handles") {
   system_builder b("teahouse");
   add_cup(b);
   b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size}; });
-  CHECK_THROWS_WITH(std::move(b).build(), Contains("nobody handles 'charge', told whenever 'poured'"));
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("no context handles 'charge', told whenever 'poured'"));
 }
 
 TEST_CASE("declaration: a finder on a member that is not a field") {
@@ -297,7 +297,7 @@ TEST_CASE("declaration: a book that cannot balance is refused") {
     (void)std::move(b).build();
   };
   CHECK_THROWS_WITH(built_with([](auto& b) { b.book("spills", "").left("cups", adds<poured>).right("spills", adds<spilled>); }),
-                    Contains("nobody records 'spilled', which the book 'spills' counts"));
+                    Contains("no context records 'spilled', which the book 'spills' counts"));
   CHECK_THROWS_WITH(built_with([](auto& b) {
                       b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
                       b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);

@@ -180,7 +180,7 @@ TEST_CASE("json: a decimal is kept and shown as its digits say") {
                                                                         {9007199254740993, 9007199254740993_dec}})
     CHECK(good(with("amt", sent)).amt == kept);
   CHECK(text_of(good(with("amt", "1e3"))).find(R"("amt":1000.0,)") != std::string::npos);
-  CHECK(bad(with("amt", "0.0000001")).detail == "Field 'amt' must have at most six places behind the point.");
+  CHECK(bad(with("amt", "0.0000001")).detail == "Field 'amt' must have at most six decimal places.");
 }
 
 TEST_CASE("json: a record without fields is nothing") {

@@ -98,8 +98,8 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
             return cluster.leader() is not full
 
         def is_known_as_full():  # a log segment that it can use again may give it room for a while
-            return ("no room" in run("cluster", "status", "--url", other.base).stdout and
-                    "no room" in run("cluster", "lead", "n1", "--url", other.base).stderr)
+            return ("has a full disk" in run("cluster", "status", "--url", other.base).stdout and
+                    "is full" in run("cluster", "lead", "n1", "--url", other.base).stderr)
         wait_until(lambda: another_leads() and is_known_as_full(), 60, "another leader")
         place(full, phone)  # any node takes changes
         ballast.unlink()
@@ -136,7 +136,7 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
     assert read.status_code == 503 and "majority" in read.json()["detail"]
     old = survivor.get("/orders", headers={"Crema-Read": "local"})
     assert old.status_code == 200 and int(old.headers["Crema-Read"].removeprefix("local; lagMs=")) > 0
-    assert run("cluster", "status", "--url", survivor.base).stdout.startswith("No node leads")
+    assert run("cluster", "status", "--url", survivor.base).stdout.startswith("There is no leader")
     assert not survivor.is_ready()
     for node in others:
         node.launch()

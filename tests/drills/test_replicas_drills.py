@@ -42,7 +42,7 @@ def on_disk(node):
 
 
 def operate(node, *arguments):
-    """Leaders move meanwhile, and may say "ask again"."""
+    """Leaders move meanwhile, and may say "try again"."""
     def is_done():
         told = run("cluster", *arguments, "--url", node.base)
         return told.returncode == 0 or (arguments[0] == "remove" and "There is no node" in told.stderr)
@@ -246,4 +246,4 @@ def test_an_incremental_backup_goes_on_at_any_node_and_after_replicas_have_moved
 
     shutil.rmtree(backup / "shard-0")
     back_up(alone, backup / "shard-0")
-    assert "of other data" in run("backup", backup, "--incremental", "--url", n2.base).stderr
+    assert "belongs to other data" in run("backup", backup, "--incremental", "--url", n2.base).stderr

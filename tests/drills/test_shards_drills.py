@@ -171,7 +171,7 @@ def test_data_that_lack_a_shard_are_refused(tmp_path):
     shutil.copy(later / "shard-1" / "data.mdb", backup / "shard-1")
     for directory in (later, node.data):
         shutil.rmtree(directory / "shard-2")
-    for directory, why in [(backup, "shard-1 is of another backup"), (later, "shard-2 is missing")]:
+    for directory, why in [(backup, "shard-1 is from another backup"), (later, "shard-2 is missing")]:
         refuses(why, "verify", "--data", directory)
         refuses(why, "restore", directory, "--data", tmp_path / "restored")
     assert not (tmp_path / "restored").exists()

@@ -258,8 +258,8 @@ TEST_CASE("router: who is refused by a condition is told the true reason, and wh
   const auto weak = detail("W/\"1-h0123456789abcde\"");  // as nginx makes it where it compresses
   CHECK(weak.find("has not changed") != std::string::npos);
   CHECK(weak.find("Send the version alone: \"1\"") != std::string::npos);
-  CHECK(detail("\"h0123456789abcde\"").find("no ETag in it is one of this resource") != std::string::npos);
-  CHECK(detail("", "\"1\"") == "If-None-Match excludes the present version, \"1\".");
+  CHECK(detail("\"h0123456789abcde\"").find("no ETag matches this resource") != std::string::npos);
+  CHECK(detail("", "\"1\"") == "If-None-Match excludes the current version, \"1\".");
   for (const auto* other : {"\"7\"", "W/\"7\"", "\"7\", \"8\""}) CHECK(detail(other) == "Changed meanwhile.");  // it has
   change.target = "/cups/9";
   change.if_match = "W/\"1\"";

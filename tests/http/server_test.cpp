@@ -588,7 +588,7 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   client lost(port);
   lost.send(get("/events", "Accept: text/event-stream\r\nLast-Event-ID: 5170\r\n"));
   REQUIRE(lost.until_closed());
-  CHECK(lost.count("event: reset\ndata: {\"reason\":\"The offset 5170 is ahead of the end") == 1);
+  CHECK(lost.count("event: reset\ndata: {\"reason\":\"The offset 5170 is beyond the end") == 1);
   CHECK(lost.count("eventType") == 0);
   CHECK(lost.seen.ends_with("0\r\n\r\n"));
   const auto drained = drain(s);

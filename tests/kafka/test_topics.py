@@ -190,7 +190,7 @@ def test_what_cannot_be_answered_ends_only_its_connection(make_node):
     ({"kafka.listen": "192.0.2.1:9092", "security.insecure": "true"}, "set kafka.listen to"),
     ({"kafka.aliases": "orders=order"}, "choose one of cafeteria, "),
     ({"kafka.aliases": "orders=cafeteria/3"}, "1, 2, 4, 8 or 16"),
-    ({"kafka.aliases": "cafeteria=cafeteria.order"}, "of this name already"),
+    ({"kafka.aliases": "cafeteria=cafeteria.order"}, "with this name already"),
 ])
 def test_a_wrong_setting_is_told_with_its_fix(make_node, settings, said):
     node = make_node(settings, started=False).launch()
@@ -237,7 +237,7 @@ def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_refusal_is_logg
     wire, answer = sign_in(key)
     assert answer == b"" and wire.fetch("cafeteria")[0] == 0
     assert sign_in(key + "0")[1] is None
-    wait_until(lambda: "does not count" in (node.data / "logs/crema.log").read_text())
+    wait_until(lambda: "is not valid" in (node.data / "logs/crema.log").read_text())
 
 
 def test_offsets_are_deleted_unless_a_member_reads_the_topic(make_node):
@@ -293,7 +293,7 @@ def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make
                      connect(sasl_mechanism="OAUTHBEARER", oauth_cb=lambda _: (token, time.time() + 3600))):
         assert take(consumer, 1)[0].key() == b"1"
     stranger = connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key + "0", error_cb=errors.append)
-    wait_until(lambda: stranger.poll(0) is None and any("does not count" in e.str() for e in errors))
+    wait_until(lambda: stranger.poll(0) is None and any("is not valid" in e.str() for e in errors))
 
 
 def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node, make_consumer):

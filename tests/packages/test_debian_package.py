@@ -204,7 +204,7 @@ def test_the_service_may_do_what_it_must_and_little_else(machine):
     machine.order()
     assert "monday" in machine.sh("crema backup /var/backups/crema/monday && ls /var/backups/crema")
     machine.sh("systemctl reload crema")
-    wait_until(lambda: "reloaded what the door needs" in machine.sh("journalctl --unit crema"), 10, "the reload")
+    wait_until(lambda: "reloaded the credentials of the HTTP API" in machine.sh("journalctl --unit crema"), 10, "the reload")
     exposure = re.search(r"exposure level for crema.service: ([\d.]+)", machine.sh("systemd-analyze security crema"))
     assert float(exposure[1]) < 1.5
 

@@ -253,7 +253,7 @@ class liveness_check {
     const auto problems = m.member->door().cluster_status().at("problems");
     for (shard_id shard = 0; shard < shape_.shards; ++shard) {
       if (2 * std::ranges::count_if(voters_[shard], [&](auto n) { return machines_[n].runs(); }) > std::ssize(voters_[shard])) continue;
-      const auto expected = shape_.shards > 1 ? "Shard " + std::to_string(shard) + " has no leader" : "No node leads";
+      const auto expected = shape_.shards > 1 ? "Shard " + std::to_string(shard) + " has no leader" : "There is no leader";
       return out_.found.expect(!problems.empty() && problems.front().get<std::string>().starts_with(expected), "the status of ", name,
                                " does not begin with '", expected, "'");
     }

@@ -134,8 +134,8 @@ TEST_CASE("simulation: faults are written and read, and what cannot be read is n
   CHECK(parse_faults(to_text(all)) == all);
   CHECK(parse_faults("none").empty());
   CHECK(to_text({}) == "none");
-  CHECK_THROWS_WITH(parse_faults("crash@12"), Catch::Contains("'crash@12' is no fault"));
-  CHECK_THROWS_WITH(parse_faults("crash@x:1"), Catch::Contains("'crash@x:1' is no fault"));
+  CHECK_THROWS_WITH(parse_faults("crash@12"), Catch::Contains("'crash@12' is not a fault"));
+  CHECK_THROWS_WITH(parse_faults("crash@x:1"), Catch::Contains("'crash@x:1' is not a fault"));
   CHECK_THROWS_WITH(parse_faults("crush@12:1"), Catch::Contains("there is no fault 'crush'; there are crash, "));
 }
 

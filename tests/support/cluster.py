@@ -16,7 +16,7 @@ NAMES = ["n1", "n2", "n3"]
 
 
 def answered(ask):
-    """The first answer that is not "ask again": on a busy machine, a shard may be without a leader at any moment."""
+    """The first answer that is not "try again": on a busy machine, a shard may be without a leader at any moment."""
     return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
 
 
@@ -24,7 +24,7 @@ def back_up(node, directory, *options):
     """Once more where the lead of a shard moves while it is fetched."""
     def is_made():
         made = run("backup", directory, *options, "--url", node.base)
-        assert made.returncode == 0 or "ask again" in made.stderr, made.stderr
+        assert made.returncode == 0 or "try again" in made.stderr, made.stderr
         return made.returncode == 0
     wait_until(is_made, 60, "a backup")
 

@@ -58,7 +58,7 @@ TEST_CASE("kit: given a decision of another kind, then each check fails and show
   CHECK_THROWS_WITH(rejects.then(was_confirmed), Contains("is rejected as not found: There is no such order."));
   CHECK_THROWS_AS(rejects.then_rejected(rejection_kind::conflict), failure);
   CHECK_THROWS_AS(rejects.then_rejected(rejection_kind::not_found, "buyer"), failure);
-  CHECK_THROWS_WITH(projection<takings>(declare(), "taking").take(was_expired), Contains("does not take Expired"));
+  CHECK_THROWS_WITH(projection<takings>(declare(), "taking").take(was_expired), Contains("does not handle Expired"));
 }
 
 TEST_CASE("kit: given tests without a framework, then the exit code is 0 only if one ran and none failed") {

@@ -141,7 +141,7 @@ def test_alerts_follow_what_happens_to_clusters(observed):
 
     strike(3, "order->payment", "--kind", "drop")
     said = observed.await_alerts(job, ["CremaCircuitOpen n4 3"], lambda: order(phones[3]))
-    assert said == {"payment on n4 (shard 3) is not asked any more, as it failed too often"}
+    assert said == {"payment on n4 (shard 3) has an open circuit breaker"}
 
     # n4 runs on, and hears nothing. The next leader's circuit is closed.
     for name in ("n2", "n3", "n1"):

@@ -132,21 +132,21 @@ def test_a_sign_in_counts_once_and_for_the_browser_that_began_it(serve):
     browser, other = Browser(node.base), Browser(node.base)
     back = at_provider(browser)
     stolen = other.get(back)
-    assert stolen.status_code == 401 and "did not begin in this browser" in stolen.json()["detail"]
+    assert stolen.status_code == 401 and "did not start in this browser" in stolen.json()["detail"]
     attempt = {"Cookie": f"crema-sign-in={browser.cookie('crema-sign-in')}"}
     wrong = Browser(node.base).get(re.sub("state=[^&]+", "state=" + "0" * 64, back), headers=attempt)
-    assert wrong.status_code == 401 and "did not begin in this browser" in wrong.json()["detail"]
+    assert wrong.status_code == 401 and "did not start in this browser" in wrong.json()["detail"]
     assert browser.get(back).status_code == 302
     assert browser.get(back).status_code == 401  # its cookie is gone …
     again = other.get(back, headers=attempt)     # … and would not help
-    assert again.status_code == 401 and "has ended already" in again.json()["detail"]
+    assert again.status_code == 401 and "has already ended" in again.json()["detail"]
     node.restart()                               # the node forgets it, but not the provider
     replayed = other.get(back, headers=attempt)
     assert replayed.status_code == 401 and "does not accept this code" in replayed.json()["detail"]
     assert not other.who()["signedIn"]
 
 
-@pytest.mark.parametrize("changed, why", [("nonce", "answers another sign-in"), ("code_challenge", "does not accept this code")])
+@pytest.mark.parametrize("changed, why", [("nonce", "belongs to another sign-in"), ("code_challenge", "does not accept this code")])
 def test_the_answer_to_another_sign_in_does_not_count(serve, changed, why):
     browser = Browser(serve().base)
     back = at_provider(browser, change=lambda url: re.sub(f"(?<=[?&]){changed}=[^&]+", f"{changed}={'a' * 43}", url))
@@ -166,7 +166,7 @@ def test_a_cookie_that_leads_to_another_host_does_not_count(serve):
     attempt = f"{'a' * 64}.{int(time.time()) + 500}.//evil.example/"
     state = hashlib.sha256(f"state {attempt}".encode()).hexdigest()
     refused = Browser(serve().base).get("/session/callback", params={"code": "x", "state": state}, headers={"Cookie": f"crema-sign-in={attempt}"})
-    assert refused.status_code == 401 and "did not begin in this browser" in refused.json()["detail"]
+    assert refused.status_code == 401 and "did not start in this browser" in refused.json()["detail"]
 
 
 def test_who_does_not_want_to_is_not_signed_in(serve):

@@ -45,10 +45,10 @@ def test_what_is_wrong_leads_to_where_it_is_mended(make_node, visit):
     page = visit(node, "console")
     expect(page.get_by_text("All is well")).to_be_visible()
     node.context("drink").stop()
-    wrong = page.get_by_role("list", name="What is wrong").get_by_role("listitem").filter(has_text="drink is stopped")
+    wrong = page.get_by_role("list", name="Problems").get_by_role("listitem").filter(has_text="drink is stopped")
     wrong.get_by_role("link", name="Contexts").click()
     card(page, "drink").get_by_role("button", name="Start").click()
-    expect(card(page, "drink")).to_contain_text("runs")
+    expect(card(page, "drink")).to_contain_text("running")
     page.get_by_role("link", name="Overview").click()
     expect(page.get_by_text("All is well")).to_be_visible()
 
@@ -58,14 +58,14 @@ def test_a_killed_node_is_missed_and_found_again(make_node, visit):
     page = visit(node, "console")
     expect(page.get_by_text("All is well")).to_be_visible()
     node.kill9()
-    expect(page.get_by_text("The node does not answer. What it said last is below.")).to_be_visible()
+    expect(page.get_by_text("The node does not answer. Its last known state is below.")).to_be_visible()
     node.start()
     expect(page.get_by_text("All is well")).to_be_visible()
 
 
 def test_charts_ask_only_for_new_points(node, visit):
     page = visit(node, "console")
-    expect(page.get_by_role("img", name="Requests and events a second")).to_be_visible()
+    expect(page.get_by_role("img", name="Requests and events per second")).to_be_visible()
     asked = []
     page.on("request", lambda r: asked.append(r.url) if "/actuator/history" in r.url else None)
     page.get_by_label("15 min").check()
@@ -74,7 +74,7 @@ def test_charts_ask_only_for_new_points(node, visit):
     assert all(int(url.partition("last=")[2]) < 10 for url in asked), asked
     page.reload()
     expect(page.get_by_label("15 min")).to_be_checked()
-    expect(page.get_by_role("img", name="Requests and events a second")).to_be_visible()
+    expect(page.get_by_role("img", name="Requests and events per second")).to_be_visible()
 
 
 def book(page, sentence):
@@ -84,11 +84,11 @@ def book(page, sentence):
 def test_books_are_counted_while_somebody_looks(make_node, visit):
     node = make_node()
     page = visit(node, "console/books")
-    payments = book(page, "Each order that stands has its payment.")
+    payments = book(page, "Each valid order has a payment.")
     for count in (1, 2, 3):
         place(node)
         expect(payments).to_contain_text(re.compile(rf"{count}\s*orders\s*=\s*{count}\s*payments"))
-    expect(page.get_by_text("Everything agrees.")).to_be_visible()
+    expect(page.get_by_text("All books balance.")).to_be_visible()
 
 
 def test_a_difference_that_lasts_is_named(make_node, visit):
@@ -96,11 +96,11 @@ def test_a_difference_that_lasts_is_named(make_node, visit):
     node.context("drink").stop()
     order = place(node)
     page = visit(node, "console/books")
-    drinks = book(page, "Each order that stands has its drink.")
-    expect(page.get_by_text("Books that do not agree: 1 of")).to_be_visible()
+    drinks = book(page, "Each valid order has a drink.")
+    expect(page.get_by_text("Books that do not balance: 1 of")).to_be_visible()
     expect(drinks.get_by_role("link", name=f"order/{order}")).to_have_attribute("href", re.compile(rf"console/trace/order/{order}$"))
     node.context("drink").start()
-    expect(page.get_by_text("Everything agrees.")).to_be_visible()
+    expect(page.get_by_text("All books balance.")).to_be_visible()
     expect(drinks.get_by_role("table")).to_have_count(0)
 
 
@@ -112,12 +112,12 @@ def test_books_in_korean(node, visit):
 def test_a_restart_is_told_when_it_happens(make_node, visit):
     node = make_node(DRILL)
     page = visit(node, "console/supervision")
-    expect(page.get_by_text("Nobody failed.")).to_be_visible()
+    expect(page.get_by_text("No failures.")).to_be_visible()
     inject(node, target="payment/partition-3", kind="crash", count=2)
     changes = page.get_by_role("region", name="Since you opened this page")
     expect(changes.get_by_text("payment/partition-3").first).to_be_visible()
     expect(changes.get_by_text("was restarted").first).to_be_visible()
-    expect(page.get_by_title(re.compile(r"^partition-3, runs.*restarted \d"))).to_be_visible()
+    expect(page.get_by_title(re.compile(r"^partition-3, running.*restarted \d"))).to_be_visible()
 
 
 def test_a_context_is_stopped_only_after_a_question(make_node, visit):
@@ -165,16 +165,16 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
 
         cluster.nodes[goes].kill9()
         expect(page.get_by_text(f"{goes} cannot be reached")).to_be_visible()
-        expect(card(page, goes).get_by_role("button", name="Remove for good")).to_be_visible()
+        expect(card(page, goes).get_by_role("button", name="Remove permanently")).to_be_visible()
         cluster.nodes[goes].start()
         expect(card(page, goes)).to_contain_text("up for")
 
-        card(page, stays).get_by_role("button", name="Let it lead").click()
+        card(page, stays).get_by_role("button", name="Make leader").click()
         expect(page.get_by_text(f"{stays} leads 3 nodes.")).to_be_visible()
         card(page, goes).get_by_role("button", name="Take out of service").click()
         card(page, goes).get_by_role("button", name=f"Take {goes} out of service").click()
-        card(page, goes).get_by_role("button", name="Back into service").click()
-        expect(card(page, goes).get_by_role("button", name="Let it lead")).to_be_visible()
+        card(page, goes).get_by_role("button", name="Return to service").click()
+        expect(card(page, goes).get_by_role("button", name="Make leader")).to_be_visible()
     finally:
         cluster.end()
 
@@ -183,8 +183,8 @@ def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility)
     cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 2})
     try:
         page = visit(cluster.start().nodes["n1"], "console/cluster")
-        cells = page.get_by_role("region", name="Who has which shard").get_by_role("cell")
-        expect(cells).to_have_text(["leader", "follower", "no copy", "no copy", "leader", "follower", "follower", "no copy", "leader"])
+        cells = page.get_by_role("region", name="Replicas by shard").get_by_role("cell")
+        expect(cells).to_have_text(["leader", "follower", "no replica", "no replica", "leader", "follower", "follower", "no replica", "leader"])
         check_accessibility(page)
     finally:
         cluster.end()
@@ -196,6 +196,6 @@ def test_settings_are_found_by_what_they_mean(make_node, visit):
     expect(page.get_by_role("row").filter(has_text="CREMA_PAYMENT__BULKHEAD__OPEN_MS")).to_contain_text("5000 ms")
     assert "find=circuit" in page.url
     page.get_by_role("searchbox", name="Find a setting").fill("")
-    page.get_by_label("Only what is not the default").check()
+    page.get_by_label("Only non-default values").check()
     expect(page.get_by_role("row").filter(has_text="http.threads")).to_contain_text("--set")
     expect(page.get_by_role("row").filter(has_text="payment.bulkhead.openMs")).to_have_count(0)

@@ -22,5 +22,5 @@ def test_a_group_shows_its_lag_and_members_and_is_deleted_once_it_has_none(make_
     assert node.post("/events/acknowledgements", json={"group": batch["group"], "receipt": receipt}).status_code == 204
     expect(page.get_by_text("Up to date")).to_be_visible()
     page.get_by_role("button", name="Delete").click()
-    page.get_by_role("button", name="Forget how far it has read?").click()
+    page.get_by_role("button", name="Delete its committed offsets?").click()
     expect(page.get_by_text("No group reads")).to_be_visible()

@@ -46,7 +46,7 @@ def test_every_collection_of_every_system(make_node, visit, system):
             fill(page, values)
             page.get_by_role("button", name="New ").click()
             expect(page.get_by_role("heading", level=1)).to_have_text(f"Data / {collection} / 1")
-            expect(page.get_by_role("heading", name="What happened to it")).to_be_visible()
+            expect(page.get_by_role("heading", name="Recorded events")).to_be_visible()
             page.get_by_role("link", name=collection, exact=True).click()
             expect(page.get_by_role("row").nth(1)).to_be_visible()
         page.get_by_role("link", name="Data", exact=True).first.click()
@@ -137,7 +137,7 @@ def test_filters_and_sorting_make_the_list_its_file_and_its_link(make_node, visi
     expect(page.get_by_role("rowheader")).to_have_text(["4", "1"])
     expect(by_amount).to_be_focused()
     with page.expect_download() as saved:
-        page.get_by_role("button", name="Save for a spreadsheet").click()
+        page.get_by_role("button", name="Export as CSV").click()
     assert [line.split(",")[0] for line in saved.value.path().read_text().splitlines()[1:]] == ["4", "1"]
     shared = visit(node, page.url.split("/ui/")[1], language="ko-KR", colours="dark", size=PHONE)
     shared.get_by_role("button", name="productName = tea 삭제").click()

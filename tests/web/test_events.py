@@ -11,7 +11,7 @@ from wrk import wrk
 def test_events_appear_as_they_happen_also_after_a_crash(make_node, visit, phone):
     node = make_node()
     page = visit(node, "console/events")
-    expect(page.get_by_text("Nothing has happened yet")).to_be_visible()
+    expect(page.get_by_text("No events yet")).to_be_visible()
     first = place(node, phone)
     expect(page.get_by_role("link", name=f"drink/{first}", exact=True)).to_be_visible()
     node.kill9()
@@ -30,7 +30,7 @@ def test_filters_stand_in_the_address(node, visit, phone):
     page.get_by_label("Number").fill(str(order_id))
     page.get_by_label("Number").press("Enter")
     shared = visit(node, page.url.split("/ui/")[1])
-    expect(shared.get_by_text("Nothing of this kind lately")).to_be_visible()
+    expect(shared.get_by_text("No recent events match")).to_be_visible()
     set_status(node, f"/drinks/{drink_of(node, order_id)}", "Receipted")
     place(node, phone)
     for one in (page, shared):
@@ -47,7 +47,7 @@ def test_an_event_is_opened_while_others_go_on(node, visit, phone):
     expect(page.get_by_text(f'"phoneNumber": "{phone}"')).to_be_visible()
     later = place(node, phone)
     assert later > order_id
-    page.get_by_role("button", name="Go on (4 new)").click()
+    page.get_by_role("button", name="Resume (4 new)").click()
     expect(page.get_by_role("link", name=f"drink/{later}", exact=True)).to_be_visible()
     page.get_by_role("button", name="DrinkOrdered").first.click()
     page.get_by_role("link", name="Link to this event").click()
@@ -65,7 +65,7 @@ def test_a_flood_is_shown_as_a_sample_and_does_not_block_the_page(make_node, vis
         .observe({ type: "longtask" });
     }""")
     wrk(tmp_path, node.base + "/orders", order_body(), 4)
-    expect(page.get_by_text("Too many to show each")).to_be_visible()
+    expect(page.get_by_text("Too many events to show")).to_be_visible()
     assert page.get_by_role("row").count() <= 151
     print("longest task:", page.evaluate("window.longest"), "ms")
 

@@ -34,16 +34,16 @@ def test_a_fault_is_injected_and_healed(make_node, visit):
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults")
     page.get_by_role("radio", name="drop").first.check()
-    page.get_by_label("What it strikes").fill("nobody->payment")
+    page.get_by_label("Target").fill("nobody->payment")
     page.get_by_role("button", name="Start this fault").click()
-    expect(page.get_by_label("What it strikes")).to_have_attribute("aria-invalid", "true")
-    page.get_by_label("What it strikes").fill("payment->drink")
-    page.get_by_label("How often").fill("0.5")
+    expect(page.get_by_label("Target")).to_have_attribute("aria-invalid", "true")
+    page.get_by_label("Target").fill("payment->drink")
+    page.get_by_label("Probability").fill("0.5")
     page.get_by_role("button", name="Start this fault").click()
-    expect(page.get_by_role("cell", name="on 50 % of the occasions")).to_be_visible()
+    expect(page.get_by_role("cell", name="on 50 % of the time")).to_be_visible()
     assert [(f["kind"], f["target"], f["rate"]) for f in faults(node)] == [("drop", "payment->drink", 0.5)]
-    page.get_by_role("button", name="Heal all").click()
-    expect(page.get_by_text("None. The node is as it should be.")).to_be_visible()
+    page.get_by_role("button", name="Clear all").click()
+    expect(page.get_by_text("No faults are injected.")).to_be_visible()
     assert faults(node) == []
 
 
@@ -54,10 +54,10 @@ def test_a_fault_is_injected_in_one_of_several_shards_and_healed_there(tmp_path,
             page.get_by_label("Shard", exact=True).select_option(shard)
             page.get_by_role("button", name="Start this fault").click()
             expect(page.get_by_role("cell", name=f"in shard {shard}")).to_be_visible()
-        page.get_by_role("row", name="in shard 2").get_by_role("button", name="Heal").click()
+        page.get_by_role("row", name="in shard 2").get_by_role("button", name="Clear").click()
         wait_until(lambda: [(fault["id"], fault["shard"]) for fault in faults(node)] == [(1, 1)], what="only the other one is left")
-        page.get_by_role("button", name="Heal all").click()
-        expect(page.get_by_text("None. The node is as it should be.")).to_be_visible()
+        page.get_by_role("button", name="Clear all").click()
+        expect(page.get_by_text("No faults are injected.")).to_be_visible()
 
 
 @pytest.mark.drill
@@ -140,6 +140,6 @@ def test_it_can_be_used_by_everybody(make_node, visit, colours, check_accessibil
     node = make_node(SETTINGS)
     page = open_as_manager(visit, node, "console/faults", colours=colours, size=PHONE)
     page.get_by_role("button", name="Start this fault").click()
-    expect(page.get_by_role("button", name="Heal all")).to_be_visible()
+    expect(page.get_by_role("button", name="Clear all")).to_be_visible()
     check_accessibility(page)
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]

@@ -37,7 +37,7 @@ def hotel(node, visit, **options):
 
 def preorder(node, visit, **options):
     page = enter(visit(node, "reserve/1", **options), "Customer number", 7)
-    page.get_by_label("Where to deliver").fill("Seoul")
+    page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_label("Card number").fill(CARD)
     return page, "preReservations", page.get_by_role("button", name="Reserve and pay")
 
@@ -107,12 +107,12 @@ def test_who_orders_while_the_node_is_away_gets_it_once_it_is_back(make_node, vi
     node, page, collection, button = shop_of(shop, make_node, visit, size=PHONE)
     node.kill9()
     button.click()
-    expect(page.get_by_text("What you asked for is sent again")).to_be_visible()
+    expect(page.get_by_text("Your request is retried")).to_be_visible()
     check_accessibility(page)
     assert page.evaluate("document.documentElement.scrollWidth <= innerWidth"), "it does not fit a phone"
     node.start()
-    expect(page.get_by_text("what you asked for is done")).to_be_visible()
-    expect(page.get_by_text("What you asked for is sent again")).to_have_count(0)
+    expect(page.get_by_text("your request is complete")).to_be_visible()
+    expect(page.get_by_text("Your request is retried")).to_have_count(0)
     assert total(node, collection) == 1
 
 
@@ -125,7 +125,7 @@ def test_an_answer_that_gets_lost_is_asked_for_again(make_node, visit):
 
     page.route("**/orders", lose_the_answer, times=1)
     button.click()
-    expect(page.get_by_text("what you asked for is done")).to_be_visible()
+    expect(page.get_by_text("your request is complete")).to_be_visible()
     assert total(node, collection) == 1
     expect(page.get_by_role("listitem").filter(has_text="#1")).to_have_count(1)
 
@@ -148,11 +148,11 @@ def test_a_page_that_is_loaded_anew_goes_on(make_node, tmp_path, visit, signs_in
     expect(page.get_by_text("Nothing ordered yet")).to_be_visible()
     node.kill9()
     page.get_by_role("button", name="Order and pay").click()
-    expect(page.get_by_text("What you asked for is sent again")).to_be_visible()
+    expect(page.get_by_text("Your request is retried")).to_be_visible()
     load_anew_in_vain(page)
     node.start()
     page.goto(f"{node.base}/ui/shop")
-    expect(page.get_by_text("what you asked for is done")).to_be_visible()
+    expect(page.get_by_text("your request is complete")).to_be_visible()
     expect(page.get_by_role("listitem").filter(has_text="#1")).to_be_visible()
     expect(page.get_by_role("listitem").filter(has_text="#2")).to_have_count(0)
 
@@ -161,12 +161,12 @@ def test_a_card_number_is_not_kept_for_later(make_node, visit):
     node, page, collection, button = shop_of(preorder, make_node, visit)
     node.kill9()
     button.click()
-    expect(page.get_by_text("What you asked for is sent again")).to_be_visible()
+    expect(page.get_by_text("Your request is retried")).to_be_visible()
     assert CARD not in page.evaluate("JSON.stringify([{...localStorage}, {...sessionStorage}])")
     load_anew_in_vain(page)
     node.start()
     page.goto(f"{node.base}/ui/reservations")
-    expect(page.get_by_text("loaded again before the node had answered")).to_be_visible()
+    expect(page.get_by_text("reloaded before the node had answered")).to_be_visible()
     assert total(node, collection) == 0
 
 
@@ -184,8 +184,8 @@ def test_who_gives_up_and_asks_again_asks_for_the_same(make_node, visit):
     page.route("**/orders", lose_the_answer)
     button.click()
     page.get_by_role("button", name="Give up").click()
-    expect(page.get_by_text("The node may have got it before")).to_be_visible()
+    expect(page.get_by_text("The node may have received it")).to_be_visible()
     is_given_up.append(True)
     button.click()
-    expect(page.get_by_text("what you asked for is done")).to_be_visible()
+    expect(page.get_by_text("your request is complete")).to_be_visible()
     assert total(node, collection) == 1

@@ -22,12 +22,12 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
     page.get_by_label("HTTP status").fill("400")
     page.get_by_label("Body of the response").fill(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
-    page.get_by_role("button", name="End it with this response").click()
+    page.get_by_role("button", name="Resolve with this response").click()
     wait_until(lambda: node.get(first).json()["status"] == "PaymentFailed", what="the result")
 
     sandbox.faults()
     page.get_by_role("button", name="Retry all now").click()
-    expect(page.get_by_text("No call waits.")).to_be_visible()
+    expect(page.get_by_text("No calls are waiting.")).to_be_visible()
     wait_until(lambda: node.get(second).json().get("paymentUrl"), what="the payment page")
 
     page = visit(node, "console/trace/order/" + second.rsplit("/", 1)[1])

@@ -51,7 +51,7 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     expect(page.get_by_text(f'"phoneNumber": "{phone}"').first).to_be_visible()
     page.get_by_label("Choose make_drink").first.check()
     page.get_by_role("button", name="Drop (1)").click()
-    page.get_by_role("button", name="Drop 1 for good?").click()
+    page.get_by_role("button", name="Drop 1 permanently?").click()
     expect(page.get_by_text("Dropped.")).to_be_visible()
     page.get_by_label("Choose all").check()
     page.get_by_role("button", name="Send again (2)").click()

@@ -17,7 +17,7 @@ def test_from_a_phone_number_to_an_event(node, visit, phone):
     expect(page.get_by_role("heading", name="Ordered")).to_be_visible()
     for context in ("payment", "drink", "customercenter"):
         expect(page.get_by_role("link", name=f"{context}/{order_id}", exact=True)).to_be_visible()
-    expect(page.get_by_role("img", name="Who said what to whom")).to_contain_text("make_drink")
+    expect(page.get_by_role("img", name="Sequence diagram")).to_contain_text("make_drink")
     expect(page.get_by_role("cell", name="status=201")).to_be_visible()
     page.get_by_role("link", name=f"drink/{order_id}", exact=True).click()
     expect(page.get_by_text('"eventType": "DrinkOrdered"')).to_be_visible()
@@ -55,10 +55,10 @@ def test_what_is_not_there_is_said(node, visit):
     expect(page.get_by_text("no context “cup”")).to_be_visible()
     page.get_by_role("searchbox").fill("0" * 31 + "1")
     page.get_by_role("searchbox").press("Enter")
-    expect(page.get_by_text("no longer remembers this trace")).to_be_visible()
+    expect(page.get_by_text("no longer in memory")).to_be_visible()
     page.get_by_role("searchbox").fill("nobody")
     page.get_by_role("searchbox").press("Enter")
-    expect(page.get_by_text("Nothing has “nobody”")).to_be_visible()
+    expect(page.get_by_text("No results for “nobody”")).to_be_visible()
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

@@ -76,7 +76,7 @@ def test_who_signs_in_with_a_token_comes_to_the_page_that_he_wanted(make_node, t
     check_accessibility(page)
     page.get_by_label("Token").fill("eyNot.a.token")
     page.get_by_role("button", name="Sign in with this token").click()
-    expect(page.get_by_text("This token does not count here")).to_be_visible()
+    expect(page.get_by_text("This token was rejected")).to_be_visible()
     page.get_by_label("Token").fill(token)
     page.get_by_role("button", name="Sign in with this token").click()
     expect(page.get_by_role("heading", name="Barista")).to_be_visible()

@@ -4,10 +4,10 @@ export type webhooks = Record<string, never>;
 export type components = {
     schemas: {
         backup: {
-            /** @description A new or empty one; of an incremental backup, an earlier one. */
+            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
             directory: string;
             /**
-             * @description Only what came since is added to the backup that is there.
+             * @description Adds only the newer changes to the existing backup.
              * @default false
              */
             incremental: boolean;
@@ -48,7 +48,7 @@ export type components = {
          *             "name": "drinks",
          *             "sum": 11
          *           },
-         *           "says": "Each order that stands has its drink.",
+         *           "says": "Each valid order has a drink.",
          *           "status": "pending"
          *         }
          *       ],
@@ -280,7 +280,7 @@ export type components = {
             generation: number;
             /**
              * Format: int64
-             * @description Events that it has not committed.
+             * @description Events that the group has not committed.
              */
             lag: number;
             members: components["schemas"]["groupMember"][];
@@ -532,31 +532,31 @@ export type components = {
             status: "UP" | "DOWN";
         };
         history: {
-            /** @description All equally long, the oldest value first; null where nothing is known. */
+            /** @description All series have the same length, oldest value first. Missing values are null. */
             series: {
                 /** @description Active aggregates. */
                 active: (number | null)[];
-                /** @description What a commit took on average. */
+                /** @description Mean commit duration. */
                 commitMs: (number | null)[];
-                /** @description Processor time of the process; 100 is one core. */
+                /** @description CPU usage of the process; 100 is one core. */
                 cpuPercent: (number | null)[];
-                /** @description New dead letters a second. */
+                /** @description New dead letters per second. */
                 deadLetters: (number | null)[];
-                /** @description Events a second. */
+                /** @description Events per second. */
                 events: (number | null)[];
-                /** @description Those of them that were answered with 5xx, a second. */
+                /** @description Customer requests per second with a 5xx response. */
                 failures: (number | null)[];
                 /** @description Memory of the process, in 1,000,000 bytes. */
                 memoryMB: (number | null)[];
-                /** @description Half of these requests were answered within so many milliseconds. */
+                /** @description Median latency of these requests, in milliseconds. */
                 p50Ms: (number | null)[];
-                /** @description 99 of 100 were. */
+                /** @description 99th percentile latency, in milliseconds. */
                 p99Ms: (number | null)[];
-                /** @description Messages and records that wait. */
+                /** @description Queued messages and records. */
                 queue: (number | null)[];
-                /** @description Answered requests of customers a second; event streams do not count. */
+                /** @description Completed customer requests per second, excluding event streams. */
                 requests: (number | null)[];
-                /** @description Restarts a second. */
+                /** @description Restarts per second. */
                 restarts: (number | null)[];
             };
             /** Format: int64 */
@@ -600,7 +600,7 @@ export type components = {
             address: string;
             /** @description The shards that this node leads. */
             leads: number[];
-            /** @description Its name in the cluster. Empty: it stands alone. */
+            /** @description The node's name in the cluster. Empty for a standalone node. */
             node: string;
             topics: {
                 name: string;
@@ -630,12 +630,12 @@ export type components = {
             size: number;
             /**
              * Format: int64
-             * @description Left out where counting the matches would take long.
+             * @description Omitted if counting the matches would be slow.
              */
             totalElements?: number;
             /**
              * Format: int64
-             * @description Left out where counting the matches would take long.
+             * @description Omitted if counting the matches would be slow.
              */
             totalPages?: number;
         };
@@ -650,18 +650,18 @@ export type components = {
                 [key: string]: components["schemas"]["permission"][];
             };
         };
-        /** @description RFC 9457, and what the original services answered with. */
+        /** @description RFC 9457, plus the error fields of the original services. */
         problem: {
             detail: string;
             /** @description The reason phrase of the status. */
             error: string;
-            /** @description Which field, parameter or header is at fault. */
+            /** @description The invalid field, parameter or header. */
             field?: string;
             /** Format: uri-reference */
             instance: string;
-            /** @description The detail once more. */
+            /** @description The same text as `detail`. */
             message: string;
-            /** @description Of a request that changes something: `not-done` is certain, `unknown` is not. */
+            /** @description For a request that changes something: `not-done` is certain, `unknown` is not. */
             outcome?: string;
             path: string;
             status: number;
@@ -691,9 +691,9 @@ export type components = {
             nextDue?: string;
             timeZone: string;
         };
-        /** @description Who the browser is. */
+        /** @description The browser's session. */
         session: {
-            /** @description Whether this node asks who somebody is. If not, there is nothing else. */
+            /** @description Whether this node requires authentication. If false, the other fields are absent. */
             asks: boolean;
             /**
              * Format: int64
@@ -705,17 +705,17 @@ export type components = {
             /** @description Whether /session/sign-in leads to the issuer of tokens. */
             issuer?: boolean;
             name?: string;
-            /** @description The fields that tell which rows are the person's own, with their values. */
+            /** @description The fields and values that identify the principal's own rows. */
             own?: {
                 [key: string]: string | number;
             };
             roles?: string[];
             signedIn?: boolean;
-            /** @description With security.devices: whether tokens or API keys count, too. */
+            /** @description With security.devices: whether tokens or API keys are also accepted. */
             tokens?: boolean;
             /**
              * Format: date-time
-             * @description When the token ends. Left out: never.
+             * @description When the token expires. Omitted if it never expires.
              */
             until?: string;
         };
@@ -738,7 +738,7 @@ export type components = {
             /** @enum {string} */
             type: "boolean" | "integer" | "decimal" | "text" | "list" | "choice";
             unit?: string;
-            /** @description Of a secret: asterisks. */
+            /** @description Secrets are shown as asterisks. */
             value: boolean | number | string | string[];
         };
         span: {
@@ -813,7 +813,7 @@ export type components = {
             aggregate: string;
             call: string;
             id: string;
-            /** @description The idempotency key that every try sends. */
+            /** @description The idempotency key that every attempt sends. */
             key: string;
             lastError?: string;
             /** Format: int64 */
@@ -841,10 +841,10 @@ export type components = {
             tries?: number;
         };
         wantedBackup: {
-            /** @description A new or empty one; of an incremental backup, an earlier one. */
+            /** @description A new or empty directory or, for an incremental backup, an earlier backup. */
             directory: string;
             /**
-             * @description Only what came since is added to the backup that is there.
+             * @description Adds only the newer changes to the existing backup.
              * @default false
              */
             incremental: boolean;

@@ -48,7 +48,7 @@ test("a new intent has a new key, once the end of the one before is known", asyn
 test("who gives up is told that it may have been done, and the same once more is no second order", async () => {
   const asked = answering(undefined, made);
   const first = order(2);
-  const given = assert.rejects(first, (why: Problem) => /may have got it/.test(reasonOf(why)));
+  const given = assert.rejects(first, (why: Problem) => /may have received it/.test(reasonOf(why)));
   while (waiting.value.length === 0) await new Promise(resolve => setImmediate(resolve));
   waiting.value[0]?.abort();
   await given;

@@ -29,7 +29,7 @@ test("a node that is well has no problems", () =>
   ));
 
 test("each problem leads to the page that mends it, the worst first", () => {
-  const broken = { name: "payments", says: "Each order that stands has its payment.", status: "broken" } as Book;
+  const broken = { name: "payments", says: "Each valid order has a payment.", status: "broken" } as Book;
   const found = problemsOf({
     health: health({ undos: { status: "DOWN", failing: 2 }, notifications: { status: "UP", failingReceivers: 1 } }),
     contexts: [context("drink", { state: "stopped" }), context("sale", { deadLetters: 3 })],
@@ -43,7 +43,7 @@ test("each problem leads to the page that mends it, the worst first", () => {
     found.map(({ tone }) => tone),
     ["bad", "bad", "bad", "bad", "bad", "busy", "busy"],
   );
-  assert.match(found[1]?.text ?? "", /Each order that stands has its payment/);
+  assert.match(found[1]?.text ?? "", /Each valid order has a payment/);
 });
 
 test("a view that is being built is shown with its progress, and one whose build failed comes first", () => {
@@ -73,7 +73,7 @@ test("who is no operator is told what is DOWN, and no number that he may not kno
     found.map(({ text }) => text),
     [
       "cluster is DOWN.",
-      "A write to the journal failed: the node ends, and recovers at its next start.",
+      "A write to the journal failed: the node exits, and recovers at its next start.",
       "outbox is DOWN.",
       "recovery is DOWN.",
       "storage is DOWN.",

@@ -52,13 +52,13 @@ export type components = {
             name: string;
             /**
              * Format: double
-             * @description What one costs, to six places.
+             * @description The unit price, with up to six decimal places.
              * @example 1000
              */
             price: number;
             /**
              * Format: int64
-             * @description How many are left.
+             * @description The quantity in stock.
              * @example 100
              */
             stock: number;
@@ -79,13 +79,13 @@ export type components = {
             readonly name: string;
             /**
              * Format: double
-             * @description What one costs, to six places.
+             * @description The unit price, with up to six decimal places.
              * @example 1000
              */
             readonly price: number;
             /**
              * Format: int64
-             * @description How many are left.
+             * @description The quantity in stock.
              * @example 100
              */
             readonly stock: number;
@@ -100,7 +100,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who ordered: the number in /customers.
+             * @description The customer's number in /customers.
              * @example 1
              */
             readonly customerid: number;
@@ -114,7 +114,7 @@ export type components = {
             readonly orderid: number;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             readonly qty: number;
@@ -131,13 +131,13 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who ordered: the number in /customers.
+             * @description The customer's number in /customers.
              * @example 1
              */
             customerid: number;
             /**
              * Format: int64
-             * @description What to eat: the number in /foodCatalogs.
+             * @description The food's number in /foodCatalogs.
              * @example 1
              */
             foodcaltalogid: number;
@@ -145,12 +145,12 @@ export type components = {
             readonly id?: number;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             qty: number;
             /**
-             * @description What the delivery reported last.
+             * @description The latest delivery status.
              * @enum {string|null}
              */
             readonly status: "Ordered" | "Delivery Start" | "Delivery Completed" | "Cancelled-delivery" | null;

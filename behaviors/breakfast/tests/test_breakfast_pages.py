@@ -43,7 +43,7 @@ def card(page, text):
 def test_a_newcomer_joins_orders_and_follows_the_breakfast(make_node, visit, food):
     node = make_node(BY_HAND)
     page = visit(node, "supply")
-    page.get_by_label("What it is").fill(food)
+    page.get_by_label("Item name").fill(food)
     page.get_by_label("Price").fill("1500")
     page.get_by_label("Stock").fill("3")
     page.get_by_role("button", name="Offer", exact=True).click()
@@ -53,7 +53,7 @@ def test_a_newcomer_joins_orders_and_follows_the_breakfast(make_node, visit, foo
     expect(card(page, food).get_by_role("button", name="Order, 1,500")).to_be_disabled()
     page.get_by_text("I am new here").click()
     page.get_by_label("Name").fill("Kim")
-    page.get_by_label("Where to deliver").fill("Seoul")
+    page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_role("button", name="Join").click()
     card(page, food).get_by_role("button", name="One more").click()
     card(page, food).get_by_role("button", name="Order, 3,000").click()
@@ -90,7 +90,7 @@ def test_who_orders_what_somebody_else_just_took_is_told_so(node, visit, food):
 
     page.route("**/orders", take_it_first, times=1)
     card(page, food).get_by_role("button", name="Order, 1,500").click()
-    expect(page.get_by_text("not so many left")).to_be_visible()
+    expect(page.get_by_text("There is not enough")).to_be_visible()
     expect(card(page, food)).to_contain_text("Sold out")
 
 
@@ -201,18 +201,18 @@ def test_who_signed_in_joins_changes_and_leaves(make_node, tmp_path, visit):
     page = sign_in(visit(node, "my-orders", **TOUCH), people.token("customer"))
     page.get_by_text("I am new here").tap()
     page.get_by_label("Name").fill("Kim")
-    page.get_by_label("Where to deliver").fill("Seoul")
+    page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_role("button", name="Join").tap()
     expect(page.get_by_text("You are customer 1 now")).to_be_visible()
 
     page = sign_in(visit(node, "my-orders", **TOUCH), people.token("customer", customerid=1))
     page.get_by_text("My details").tap()
-    page.get_by_label("Where to deliver").fill("Busan")
+    page.get_by_label("Delivery address").fill("Busan")
     page.get_by_role("button", name="Save").tap()
     as_manager = {"headers": {"Authorization": f"Bearer {people.token('manager')}"}}
     wait_until(lambda: node.get("/customers/1", **as_manager).json()["address"] == "Busan", what="the new address")
     page.get_by_role("button", name="Leave").tap()
-    page.get_by_role("button", name="Leave for good?").tap()
+    page.get_by_role("button", name="Delete your account?").tap()
     wait_until(lambda: node.get("/customers/1", **as_manager).status_code == 404, what="the customer has left")
 
 

@@ -13,14 +13,14 @@ export const say = texts({
   taxRateHint: ["Your prices include it.", "판매 가격에 포함된 세율입니다."],
   currency: ["Currency", "통화"],
   currencyHint: [
-    "A change converts no price. After the first order it is fixed.",
+    "Changing the currency does not convert prices. It is fixed after the first order.",
     "바꿔도 가격은 환산되지 않으며, 첫 주문 후에는 바꿀 수 없습니다.",
   ],
   needsCurrency: ["Choose the currency of your prices.", "가격에 사용할 통화를 선택하세요."],
   currencyIsFixed: ["The currency cannot be changed after the first order.", "첫 주문 후에는 통화를 바꿀 수 없습니다."],
   timeZone: ["Time zone", "시간대"],
   timeZoneHint: [
-    "Such as Asia/Seoul. What is sold already stays in its day.",
+    "Such as Asia/Seoul. Past sales keep their dates.",
     "예: Asia/Seoul. 이미 집계된 매출의 날짜는 바뀌지 않습니다.",
   ],
   dayEndsAt: ["The business day ends at", "영업일 기준 시각"],
@@ -29,7 +29,7 @@ export const say = texts({
     "04:00이면 새벽 1시 매출은 전날로 집계됩니다.",
   ],
   cashFloat: ["Starting cash", "영업 준비금"],
-  cashFloatHint: ["What is in the drawer when a day begins.", "영업을 시작할 때 돈통에 있는 현금입니다."],
+  cashFloatHint: ["The cash in the drawer at the start of a day.", "영업을 시작할 때 돈통에 있는 현금입니다."],
   openingHours: ["Opening hours", "영업시간"],
   openingHoursHint: [
     "Guests can order only then. You may close after midnight.",
@@ -69,7 +69,7 @@ export const say = texts({
   ownRateHint: ["Empty: {rate}%", "비워 두면 {rate}%"],
   options: ["Options", "옵션"],
   optionsHint: [
-    "Of one group, such as Size, a guest can choose only one.",
+    "A guest can choose only one option per group, such as Size.",
     "같은 그룹(예: 사이즈)에서는 하나만 고를 수 있어요.",
   ],
   optionName: ["Option", "옵션명"],
@@ -113,7 +113,7 @@ export const say = texts({
   dayClosed: ["Closed", "마감 완료"],
   toOpenDay: ["To the open day", "현재 영업일"],
   nothingSoldThatDay: ["No sales on this day.", "이 영업일에는 매출이 없습니다."],
-  byMethod: ["By way of payment", "결제 수단별"],
+  byMethod: ["By payment method", "결제 수단별"],
   method: ["Paid by", "수단"],
   byRate: ["By tax rate", "세율별"],
   rate: ["Rate", "세율"],
@@ -169,7 +169,7 @@ export const say = texts({
   qty: ["Items", "판매 수량"],
   cancels: ["Cancels", "취소 수"],
   bestProducts: ["Best products", "인기 상품"],
-  files: ["This period for a spreadsheet", "이 기간의 스프레드시트 파일"],
+  files: ["Export this period", "이 기간의 스프레드시트 파일"],
   salesFile: ["Sales by day and product", "일별·상품별 매출"],
   receiptsFile: ["All receipts", "영수증 전체"],
 });

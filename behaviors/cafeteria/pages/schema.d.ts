@@ -16,7 +16,7 @@ export type components = {
              * @enum {string}
              */
             readonly comparison: "None" | "Due" | "Equal" | "Different";
-            /** @description What the provider's page shows. */
+            /** @description The text shown on the provider's page. */
             readonly description: string;
             /** @example 2021-02-25T04:28:24.716+0000 */
             readonly expiresAt: string;
@@ -43,7 +43,7 @@ export type components = {
             readonly reference: string;
             /**
              * Format: int64
-             * @description All that is to be returned, or has been.
+             * @description The total of all refunds, due or completed.
              */
             readonly refundDue: number;
             /**
@@ -74,7 +74,7 @@ export type components = {
             readonly status: "Opening" | "Open" | "Expiring" | "Paid" | "Expired" | "Canceled" | "Failed";
             /**
              * Format: int64
-             * @description What failed refunds left due, and the shop has returned in another way.
+             * @description The amount of failed refunds that the shop has returned in another way.
              */
             readonly waived: number;
         };
@@ -98,7 +98,7 @@ export type components = {
             }[];
             /**
              * Format: int64
-             * @description Null: nobody has counted.
+             * @description Null if the cash was not counted.
              */
             readonly cashCounted: number | null;
             /**
@@ -129,7 +129,7 @@ export type components = {
             readonly note: string;
             /**
              * Format: int64
-             * @description Given back on this day, whenever it was sold.
+             * @description Refunded on this day, regardless of the day of sale.
              */
             readonly refunds: number;
             /** Format: int64 */
@@ -149,13 +149,13 @@ export type components = {
             }[];
             /**
              * Format: int64
-             * @description Older open orders, for which the lists had no room.
+             * @description Older open orders that did not fit in the lists.
              */
             readonly unlisted: number;
             readonly unmade: {
                 /**
                  * Format: int64
-                 * @description What the whole order costs.
+                 * @description The order total.
                  * @example 1000
                  */
                 amt: number;
@@ -176,7 +176,7 @@ export type components = {
                  */
                 pickupNumber?: number | null;
                 /**
-                 * @description What to drink.
+                 * @description The name of the product.
                  * @example coffee
                  */
                 productName: string;
@@ -184,7 +184,7 @@ export type components = {
             readonly unpaid: {
                 /**
                  * Format: int64
-                 * @description What the whole order costs.
+                 * @description The order total.
                  * @example 1000
                  */
                 amt: number;
@@ -205,7 +205,7 @@ export type components = {
                  */
                 pickupNumber?: number | null;
                 /**
-                 * @description What to drink.
+                 * @description The name of the product.
                  * @example coffee
                  */
                 productName: string;
@@ -223,19 +223,19 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Orders that were paid back.
+             * @description Refunded orders.
              */
             readonly cancels: number;
             /**
              * Format: date
-             * @description Where the shop is.
+             * @description In the shop's time zone.
              */
             readonly day: string | null;
             /** Format: int64 */
             readonly id?: number;
             /**
              * Format: int64
-             * @description Paid, less cancels. An order counts under the first product of its receipt.
+             * @description Paid orders, less cancellations. An order counts under the first product of its receipt.
              */
             readonly orders: number;
             readonly productName: string | null;
@@ -246,7 +246,7 @@ export type components = {
             readonly qty: number;
             /**
              * Format: int64
-             * @description What was paid back.
+             * @description The refunded amount.
              */
             readonly refunds: number;
             /**
@@ -296,11 +296,11 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description How often staff have changed it.
+             * @description The number of changes by staff.
              */
             readonly amendments?: number | null;
             /**
-             * @description When it came to be.
+             * @description The creation time.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
@@ -321,7 +321,7 @@ export type components = {
                     name: string;
                     /**
                      * Format: int64
-                     * @description What it adds to the price of one.
+                     * @description The surcharge per unit.
                      */
                     price: number;
                 }[];
@@ -347,7 +347,7 @@ export type components = {
                 taxRate: number;
                 /**
                  * Format: int64
-                 * @description With its options.
+                 * @description Including options.
                  */
                 unitPrice: number;
             }[] | null;
@@ -360,7 +360,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -370,13 +370,13 @@ export type components = {
              */
             readonly pickupNumber?: number | null;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             readonly productName: string;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             readonly qty: number;
@@ -412,7 +412,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the whole order costs.
+             * @description The order total.
              * @example 1000
              */
             readonly amt: number;
@@ -438,7 +438,7 @@ export type components = {
                     name: string;
                     /**
                      * Format: int64
-                     * @description What it adds to the price of one.
+                     * @description The surcharge per unit.
                      */
                     price: number;
                 }[];
@@ -464,7 +464,7 @@ export type components = {
                 taxRate: number;
                 /**
                  * Format: int64
-                 * @description With its options.
+                 * @description Including options.
                  */
                 unitPrice: number;
             }[] | null;
@@ -481,7 +481,7 @@ export type components = {
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -491,13 +491,13 @@ export type components = {
              */
             readonly pickupNumber?: number | null;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             readonly productName: string;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             readonly qty: number;
@@ -528,7 +528,7 @@ export type components = {
                         name: string;
                         /**
                          * Format: int64
-                         * @description What it adds to the price of one.
+                         * @description The surcharge per unit.
                          */
                         price: number;
                     }[];
@@ -554,7 +554,7 @@ export type components = {
                     taxRate: number;
                     /**
                      * Format: int64
-                     * @description With its options.
+                     * @description Including options.
                      */
                     unitPrice: number;
                 }[];
@@ -564,7 +564,7 @@ export type components = {
                 paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
                 /** Format: int64 */
                 pickupNumber: number;
-                /** @description Of a refund. */
+                /** @description The reason for a refund. */
                 reason: string;
                 /**
                  * Format: int64
@@ -593,13 +593,13 @@ export type components = {
                 yyyymm: string;
             }[] | null;
             /**
-             * @description Of what is due back from the provider.
+             * @description The status of refunds due from the provider.
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
             /**
              * Format: int64
-             * @description Of amt, by refunds or a cancel.
+             * @description The part of amt returned by refunds or a cancellation.
              */
             readonly refunded?: number | null;
             /** @enum {string} */
@@ -615,7 +615,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the whole order costs.
+             * @description The order total.
              * @example 1000
              */
             amt: number;
@@ -625,7 +625,7 @@ export type components = {
              */
             cashReceived?: number | null;
             /**
-             * @description When it came to be.
+             * @description The creation time.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
@@ -646,7 +646,7 @@ export type components = {
                     name: string;
                     /**
                      * Format: int64
-                     * @description What it adds to the price of one.
+                     * @description The surcharge per unit.
                      */
                     price: number;
                 }[];
@@ -672,7 +672,7 @@ export type components = {
                 taxRate: number;
                 /**
                  * Format: int64
-                 * @description With its options.
+                 * @description Including options.
                  */
                 unitPrice: number;
             }[] | null;
@@ -683,7 +683,7 @@ export type components = {
             /** @description The provider's page, while the order waits for its payment. */
             readonly paymentUrl?: string | null;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             phoneNumber: string;
@@ -693,13 +693,13 @@ export type components = {
              */
             readonly pickupNumber?: number | null;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             productName: string;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             qty: number;
@@ -730,7 +730,7 @@ export type components = {
                         name: string;
                         /**
                          * Format: int64
-                         * @description What it adds to the price of one.
+                         * @description The surcharge per unit.
                          */
                         price: number;
                     }[];
@@ -756,7 +756,7 @@ export type components = {
                     taxRate: number;
                     /**
                      * Format: int64
-                     * @description With its options.
+                     * @description Including options.
                      */
                     unitPrice: number;
                 }[];
@@ -766,7 +766,7 @@ export type components = {
                 paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
                 /** Format: int64 */
                 pickupNumber: number;
-                /** @description Of a refund. */
+                /** @description The reason for a refund. */
                 reason: string;
                 /**
                  * Format: int64
@@ -795,13 +795,13 @@ export type components = {
                 yyyymm: string;
             }[] | null;
             /**
-             * @description Of what is due back from the provider.
+             * @description The status of refunds due from the provider.
              * @enum {string|null}
              */
             readonly refund?: "Pending" | "Refunded" | "Failed" | null;
             /**
              * Format: int64
-             * @description Of amt, by refunds or a cancel.
+             * @description The part of amt returned by refunds or a cancellation.
              */
             readonly refunded?: number | null;
             /** @enum {string} */
@@ -824,18 +824,18 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             readonly productName: string;
             /**
              * Format: int64
-             * @description How many.
+             * @description The quantity.
              * @example 2
              */
             readonly qty: number;
@@ -852,17 +852,17 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description By how much refunds and amendments have changed amt.
+             * @description The net change of amt from refunds and amendments.
              */
             readonly adjustment?: number | null;
             /**
              * Format: int64
-             * @description What the whole order costs.
+             * @description The order total.
              * @example 1000
              */
             readonly amt: number;
             /**
-             * @description When it came to be.
+             * @description The creation time.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
@@ -875,7 +875,7 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
@@ -891,7 +891,7 @@ export type components = {
                 };
             };
             /**
-             * @description When it came to be.
+             * @description The creation time.
              * @example 2021-02-25T04:28:24.716+0000
              */
             readonly createTime: string;
@@ -942,7 +942,7 @@ export type components = {
                 name: string;
                 /**
                  * Format: int64
-                 * @description What it adds to the price of one.
+                 * @description The surcharge per unit.
                  */
                 price: number;
             }[] | null;
@@ -953,21 +953,21 @@ export type components = {
             pictureId?: number | null;
             /**
              * Format: int64
-             * @description The menu shows the lowest first.
+             * @description The sort position in the menu, lowest first.
              */
             position?: number | null;
             /**
              * Format: int64
-             * @description Of one, in the currency's minor unit: won, cents.
+             * @description The unit price, in the currency's minor unit: won, cents.
              * @example 500
              */
             price: number;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             productName: string;
-            /** @description It is shown, and cannot be ordered. */
+            /** @description A sold-out product is shown, but cannot be ordered. */
             soldOut: boolean;
             /**
              * Format: double
@@ -1012,7 +1012,7 @@ export type components = {
                     name: string;
                     /**
                      * Format: int64
-                     * @description What it adds to the price of one.
+                     * @description The surcharge per unit.
                      */
                     price: number;
                 }[];
@@ -1038,7 +1038,7 @@ export type components = {
                 taxRate: number;
                 /**
                  * Format: int64
-                 * @description With its options.
+                 * @description Including options.
                  */
                 unitPrice: number;
             }[];
@@ -1048,7 +1048,7 @@ export type components = {
             readonly paymentMethod: "Cash" | "Terminal" | "Provider" | "Counter" | "Other";
             /** Format: int64 */
             readonly pickupNumber: number;
-            /** @description Of a refund. */
+            /** @description The reason for a refund. */
             readonly reason: string;
             /**
              * Format: int64
@@ -1120,14 +1120,14 @@ export type components = {
             /** Format: int64 */
             readonly id?: number;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
             /** Format: int64 */
             readonly sumAmt: number;
             /**
-             * @description The month in which it was paid, where the shop is.
+             * @description The month of payment, in the shop's time zone.
              * @example 202102
              */
             readonly yyyymm: string;
@@ -1142,7 +1142,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Negative where a sale was taken back.
+             * @description Negative if a sale was reversed.
              * @example 1000
              */
             readonly amt: number;
@@ -1155,22 +1155,22 @@ export type components = {
              */
             readonly orderId: number;
             /**
-             * @description Whose order it is, and whom to tell about it. Any usual spelling is taken.
+             * @description The customer's phone number, also used for notifications. Any common format is accepted.
              * @example 01012345678
              */
             readonly phoneNumber: string;
             /**
-             * @description What to drink.
+             * @description The name of the product.
              * @example coffee
              */
             readonly productName: string;
             /**
              * Format: int64
-             * @description The sum of this phone number and month after this row.
+             * @description The running total for this phone number and month.
              */
             readonly sumAmt: number;
             /**
-             * @description The month in which it was paid, where the shop is.
+             * @description The month of payment, in the shop's time zone.
              * @example 202102
              */
             readonly yyyymm: string;
@@ -1188,16 +1188,16 @@ export type components = {
             asksForEmail: boolean;
             /**
              * Format: int64
-             * @description In the drawer when a day begins.
+             * @description The cash in the drawer at the start of a day.
              */
             cashFloat?: number | null;
             /**
-             * @description Of all prices and amounts (ISO 4217). It cannot be changed after the first order.
+             * @description The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.
              * @example KRW
              */
             currency: string | null;
             /**
-             * @description Until then, sales count on the day before.
+             * @description Sales before this time count toward the previous day.
              * @example 08:30
              */
             dayEndsAt?: string | null;
@@ -1205,7 +1205,7 @@ export type components = {
             readonly id?: number;
             /** @description With a name, the shop takes guests' orders, and gives every order a receipt. */
             name?: string | null;
-            /** @description Left out: it is always open. */
+            /** @description Default: always open. */
             openingHours?: {
                 /**
                  * @description If it is not after 'opens', it is on the next day.
@@ -1226,7 +1226,7 @@ export type components = {
              */
             taxRate?: number | null;
             /**
-             * @description Days and months begin when they do there (IANA).
+             * @description The IANA time zone that defines days and months.
              * @example Asia/Seoul
              */
             timeZone: string | null;
@@ -1269,7 +1269,7 @@ export type components = {
             readonly lastReceipt: number;
             /**
              * Format: int64
-             * @description Given back on this day, whenever it was sold.
+             * @description Refunded on this day, regardless of the day of sale.
              */
             readonly refunds: number;
             /** Format: int64 */
@@ -1289,13 +1289,13 @@ export type components = {
             }[];
             /**
              * Format: int64
-             * @description Older open orders, for which the lists had no room.
+             * @description Older open orders that did not fit in the lists.
              */
             readonly unlisted: number;
             readonly unmade: {
                 /**
                  * Format: int64
-                 * @description What the whole order costs.
+                 * @description The order total.
                  * @example 1000
                  */
                 amt: number;
@@ -1316,7 +1316,7 @@ export type components = {
                  */
                 pickupNumber?: number | null;
                 /**
-                 * @description What to drink.
+                 * @description The name of the product.
                  * @example coffee
                  */
                 productName: string;
@@ -1324,7 +1324,7 @@ export type components = {
             readonly unpaid: {
                 /**
                  * Format: int64
-                 * @description What the whole order costs.
+                 * @description The order total.
                  * @example 1000
                  */
                 amt: number;
@@ -1345,7 +1345,7 @@ export type components = {
                  */
                 pickupNumber?: number | null;
                 /**
-                 * @description What to drink.
+                 * @description The name of the product.
                  * @example coffee
                  */
                 productName: string;

@@ -23,7 +23,7 @@ export const say = texts({
     "Nothing ordered yet. Choose a drink, and watch it being made.",
     "아직 주문이 없어요. 음료를 고르고 만들어지는 과정을 지켜보세요.",
   ],
-  goToShop: ["To the shop", "주문하러 가기"],
+  goToShop: ["Go to the shop", "주문하러 가기"],
   ordersOf: ["Orders of", "주문 내역:"],
 
   stepOrdered: ["Ordered", "주문됨"],
@@ -86,8 +86,8 @@ export const say = texts({
   ledger: ["Ledger", "거래 내역"],
   what: ["What", "내용"],
   amount: ["Amount", "금액"],
-  sumAfter: ["Sum of the month", "월 누계"],
-  takenBack: ["taken back", "취소"],
+  sumAfter: ["Monthly total", "월 누계"],
+  takenBack: ["reversed", "취소"],
   noSales: ["Nothing was bought yet.", "아직 구매 내역이 없습니다."],
   whoseSales: [
     "Give a phone number to see what this customer bought.",

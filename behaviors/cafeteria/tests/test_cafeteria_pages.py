@@ -112,7 +112,7 @@ def test_old_orders_and_the_ledger_load_as_one_scrolls(node, visit, phone):
         expect(rows).to_have_count(seen)
     assert phone not in page.url
     with page.expect_download() as saved:
-        page.get_by_role("button", name="Save for a spreadsheet").click()
+        page.get_by_role("button", name="Export as CSV").click()
     assert saved.value.suggested_filename == "sales.csv"
     lines = saved.value.path().read_text(encoding="utf-8-sig").splitlines()
     assert lines[0].startswith("id,orderId,phoneNumber") and len(lines) == 1 + count

@@ -13,7 +13,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the caller calls the booking; by default its number.
+             * @description The client's id for the booking; by default its number.
              */
             readonly bookId: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
@@ -21,7 +21,7 @@ export type components = {
             /** Format: int64 */
             readonly id?: number;
             readonly text: string;
-            /** @description "guest" or "host", and whose number is known. */
+            /** @description "guest" or "host", with the number if known. */
             readonly to: string;
         };
         /** book */
@@ -34,7 +34,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the caller calls the booking; by default its number.
+             * @description The client's id for the booking; by default its number.
              */
             bookId: number;
             /**
@@ -45,13 +45,13 @@ export type components = {
             endDate: string;
             /**
              * Format: int64
-             * @description Who stays.
+             * @description The guest.
              * @example 3
              */
             guestId: number | null;
             /**
              * Format: int64
-             * @description Whose room it is.
+             * @description The host of the room.
              * @example 2
              */
             hostId: number | null;
@@ -93,7 +93,7 @@ export type components = {
              * @example 1
              */
             readonly roomId: number;
-            /** @description The stays that are taken, by arrival. */
+            /** @description The booked stays, ordered by arrival. */
             readonly stays: {
                 /** Format: int64 */
                 booking: number;
@@ -121,7 +121,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the caller calls the booking; by default its number.
+             * @description The client's id for the booking; by default its number.
              */
             readonly bookId: number;
             /** @enum {string|null} */
@@ -134,13 +134,13 @@ export type components = {
             readonly endDate: string;
             /**
              * Format: int64
-             * @description Who stays.
+             * @description The guest.
              * @example 3
              */
             readonly guestId: number | null;
             /**
              * Format: int64
-             * @description Whose room it is.
+             * @description The host of the room.
              * @example 2
              */
             readonly hostId: number | null;
@@ -176,7 +176,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the caller calls the booking; by default its number.
+             * @description The client's id for the booking; by default its number.
              */
             readonly bookId: number;
             /** @example 2021-02-25T04:28:24.716+0000 */
@@ -184,7 +184,7 @@ export type components = {
             /** Format: int64 */
             readonly id?: number;
             readonly text: string;
-            /** @description "guest" or "host", and whose number is known. */
+            /** @description "guest" or "host", with the number if known. */
             readonly to: string;
         };
         /** payment */
@@ -197,7 +197,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description What the caller calls the booking; by default its number.
+             * @description The client's id for the booking; by default its number.
              */
             readonly bookId: number;
             /**
@@ -208,13 +208,13 @@ export type components = {
             readonly endDate: string;
             /**
              * Format: int64
-             * @description Who stays.
+             * @description The guest.
              * @example 3
              */
             readonly guestId: number | null;
             /**
              * Format: int64
-             * @description Whose room it is.
+             * @description The host of the room.
              * @example 2
              */
             readonly hostId: number | null;
@@ -250,7 +250,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Whose room it is.
+             * @description The host of the room.
              * @example 2
              */
             hostId: number | null;

@@ -123,7 +123,7 @@ def test_a_booking_is_canceled_and_both_are_told(node, visit, number):
 def test_a_host_offers_a_room_and_takes_it_off(node, visit, number):
     page = enter(visit(node, "host"), number, "Host number")
     page.get_by_label("Name").fill("Sea view")
-    page.get_by_label("Price a night").fill("900")
+    page.get_by_label("Price per night").fill("900")
     page.get_by_role("button", name="Offer", exact=True).click()
     room = page.get_by_role("listitem").filter(has_text="Sea view")
     expect(room).to_contain_text("900 a night")
@@ -172,7 +172,7 @@ def test_a_stay_that_has_begun_is_canceled_by_its_host(make_node, tmp_path, visi
     people = People(tmp_path)
     node = make_node(people.settings)
     host = sign_in(visit(node, "host", **TOUCH), people.token("host", hostId=2))
-    host.get_by_label("Price a night").fill("900")
+    host.get_by_label("Price per night").fill("900")
     host.get_by_role("button", name="Offer", exact=True).tap()
     expect(host.get_by_text("Room 1 is on offer.")).to_be_in_viewport()
     stay = {"roomId": 1, "price": 900, "guestId": 7, "startDate": str(datetime.date.today() - datetime.timedelta(days=2)), "endDate": day(1)}

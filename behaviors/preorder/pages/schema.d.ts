@@ -42,13 +42,13 @@ export type components = {
             readonly receiptStatus: "issued" | "receipt_cancelled" | null;
             readonly reservationStatus: string;
             /**
-             * @description Where to deliver.
+             * @description The delivery address.
              * @example Seoul
              */
             readonly userAddress: string | null;
             /**
              * Format: int64
-             * @description Who reserved.
+             * @description The customer who made the reservation.
              * @example 1
              */
             readonly userId: number;
@@ -90,7 +90,7 @@ export type components = {
             readonly status: "paid" | "payment_cancelled";
             /**
              * Format: int64
-             * @description Who reserved.
+             * @description The customer who made the reservation.
              * @example 1
              */
             readonly userId: number;
@@ -125,13 +125,13 @@ export type components = {
             productName: string | null;
             status: string;
             /**
-             * @description Where to deliver.
+             * @description The delivery address.
              * @example Seoul
              */
             userAddress: string | null;
             /**
              * Format: int64
-             * @description Who reserved.
+             * @description The customer who made the reservation.
              * @example 1
              */
             userId: number;
@@ -181,7 +181,7 @@ export type components = {
             readonly status: "issued" | "receipt_cancelled";
             /**
              * Format: int64
-             * @description Who reserved.
+             * @description The customer who made the reservation.
              * @example 1
              */
             readonly userId: number;

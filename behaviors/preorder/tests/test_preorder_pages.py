@@ -25,7 +25,7 @@ def enter(page, user):
 
 
 def reserve(page, press=Locator.click):
-    page.get_by_label("Where to deliver").fill("Seoul")
+    page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_label("Card number").fill(CARD)
     press(page.get_by_role("button", name="Reserve and pay"))
 
@@ -54,7 +54,7 @@ def test_a_card_number_is_seen_whole_only_while_it_is_typed(node, visit, user):
     page.get_by_role("button", name="Reserve and pay").click()
     assert "12 to 19 digits" in card.evaluate("input => input.validationMessage")
     card.fill(CARD)
-    page.get_by_label("Where to deliver").focus()
+    page.get_by_label("Delivery address").focus()
     expect(card).to_have_value(MASKED)
     card.focus()
     expect(card).to_have_value("")

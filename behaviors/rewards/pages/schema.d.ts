@@ -32,7 +32,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who achieved the mission.
+             * @description The customer who achieved the mission.
              * @example 11
              */
             customerId: number;
@@ -57,7 +57,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who achieved the mission.
+             * @description The customer who achieved the mission.
              * @example 11
              */
             readonly customerId: number;
@@ -103,7 +103,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who achieved the mission.
+             * @description The customer who achieved the mission.
              * @example 11
              */
             readonly customerId: number;
@@ -128,7 +128,7 @@ export type components = {
             };
             /**
              * Format: int64
-             * @description Who achieved the mission.
+             * @description The customer who achieved the mission.
              * @example 11
              */
             readonly customerId: number;

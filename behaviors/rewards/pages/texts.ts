@@ -7,7 +7,7 @@ export const say = texts({
     "미션을 달성할 때마다 리워드를 받습니다. 리워드는 지갑에 담기고, 지갑에서 선물로 교환할 수 있어요.",
   ],
   customer: ["Customer number", "고객 번호"],
-  customerHint: ["Any number will do for a try, such as 11.", "체험할 때는 11처럼 아무 번호나 입력해도 됩니다."],
+  customerHint: ["Any number works for a demo, such as 11.", "체험할 때는 11처럼 아무 번호나 입력해도 됩니다."],
   achieve: ["I achieved a mission", "미션을 달성했어요"],
   achieved: ["Mission {id} is achieved. Its reward follows.", "미션 {id}번을 달성했습니다. 곧 리워드가 지급됩니다."],
   noMissions: ["No mission yet. Achieve your first one.", "아직 달성한 미션이 없습니다. 첫 미션을 달성해 보세요."],

@@ -28,7 +28,7 @@ struct price {
 };
 struct description {
   std::string description;
-  static field_list fields() { return {field<&description::description>("description").means("What the provider's page shows.")}; }
+  static field_list fields() { return {field<&description::description>("description").means("The text shown on the provider's page.")}; }
 };
 struct provider {
   std::string provider;
@@ -65,13 +65,13 @@ struct reason {
 struct refund_amount {
   std::optional<std::int64_t> amount;
   static field_list fields() {
-    return {
-        field<&refund_amount::amount>("amount").at_least(1).means("In minor units of the price's currency. Left out: all that is left.")};
+    return {field<&refund_amount::amount>("amount").at_least(1).means(
+        "In minor units of the price's currency. Default: the remaining amount.")};
   }
 };
 struct refund_due {
   std::int64_t refund_due = 0;
-  static field_list fields() { return {field<&refund_due::refund_due>("refundDue").means("All that is to be returned, or has been.")}; }
+  static field_list fields() { return {field<&refund_due::refund_due>("refundDue").means("The total of all refunds, due or completed.")}; }
 };
 
 struct refund_entry {

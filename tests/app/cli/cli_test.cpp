@@ -271,7 +271,7 @@ TEST_CASE("cli: verify and restore hand over their options and give back the exi
   CHECK(crema({"restore", "/backup", "--to", "4711", "--dry-run"}, &s).code == 0);
   CHECK(s.restore->dry_run);
   CHECK(s.restore->to_sequence == 4711U);
-  CHECK_THAT(crema({"restore", "--help"}).out, Contains("--dry-run") && Contains("the last record that is not later"));
+  CHECK_THAT(crema({"restore", "--help"}).out, Contains("--dry-run") && Contains("the last record up to that time"));
   CHECK_THAT(crema({"verify", "--help"}).out, Contains("Exit code 1"));
 }
 
@@ -296,7 +296,7 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
   CHECK(tree.code == 0);
   CHECK_THAT(node.request(), Catch::Matchers::StartsWith("GET /actuator/supervisors "));
   CHECK(tree.out ==
-        "root  one_for_one, gives up beyond 10 restarts in 10000 ms\n"
+        "root  one_for_one, escalates after more than 10 restarts in 10000 ms\n"
         "├─ drink  stopped, 0 awake\n"
         "├─ payment  running, 3 awake, 1 message waits, 2 restarts\n"
         "│  ├─ bulkhead  running\n"
@@ -313,7 +313,7 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
     {"name":"helper","state":"ended","lifetime":"temporary","restarts":0}]})";
   canned_node in_trouble("200 OK", troubled);
   CHECK(crema({"supervisors", "--url", in_trouble.url()}).out ==
-        "root  one_for_one, gives up beyond 10 restarts in 10000 ms; lately 1\n"
+        "root  one_for_one, escalates after more than 10 restarts in 10000 ms; lately 1\n"
         "├─ payment  running, 7 awake, 2 restarts, of its children 2 of 10 in 10 s\n"
         "│  ├─ partition-…  2 running, 7 awake\n"
         "│  └─ partition-2  restarting in 40 ms, 0 awake, 2 restarts, last failure: killed\n"
@@ -323,7 +323,7 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
   canned_node json("200 OK", body);
   CHECK(nlohmann::json::parse(crema({"supervisors", "--json", "--url", json.url()}).out)["children"].size() == 3);
   canned_node other("200 OK", "<html>");
-  CHECK_THAT(crema({"supervisors", "--url", other.url()}).err, Contains("is it a crema?"));
+  CHECK_THAT(crema({"supervisors", "--url", other.url()}).err, Contains("is it a Crema node?"));
 }
 
 TEST_CASE("cli: without a node, the operator is told how to start one") {
@@ -378,7 +378,7 @@ TEST_CASE("cli: a fault is what its options say, in the node's fields") {
   const auto r = crema({"fault", "add", "payment", "--kind", "slow", "--delay", "400-620", "--for", "30s", "--rate", "0.5", "--note",
                         "a drill", "--token", "t", "--url", node.url()});
   CHECK(r.code == 0);
-  CHECK(r.out == "Fault 3 is on: slow at payment. Remove it with: crema fault clear 3\n");
+  CHECK(r.out == "Fault 3 is active: slow at payment. Remove it with: crema fault clear 3\n");
   const auto sent = node.request();
   CHECK_THAT(sent, Contains("POST /actuator/faults ") && Contains("Authorization: Bearer t"));
   CHECK(nlohmann::json::parse(sent.substr(sent.find("\r\n\r\n"))) == nlohmann::json({{"target", "payment"},
@@ -453,9 +453,9 @@ TEST_CASE("cli: events are printed one a line, without what could drive a termin
   canned_node cut("200 OK", body.substr(0, body.find('\n') + 1), 1000);
   const auto r = crema({"events", "--url", cut.url()});
   CHECK(r.code == 1);
-  CHECK_THAT(r.err, Contains("ended before the answer did") && Contains("Go on with --from 8"));
+  CHECK_THAT(r.err, Contains("closed before the response was complete") && Contains("Continue with --from 8"));
   canned_node known("200 OK\r\ncrema-history: 00000000000feed1", body.substr(0, body.find('\n') + 1), 1000);
-  CHECK_THAT(crema({"events", "--url", known.url()}).err, Contains("Go on with --from 00000000000feed1-8"));
+  CHECK_THAT(crema({"events", "--url", known.url()}).err, Contains("Continue with --from 00000000000feed1-8"));
   canned_node asked("410 Gone", R"({"detail": "It is of another history."})");
   const auto gone = crema({"events", "--from", "00000000000feed1-8", "--url", asked.url()});
   CHECK(gone.code == 1);
@@ -489,9 +489,9 @@ TEST_CASE("cli: messages that wait stand below the reason, with what to do about
         "  2021-01-19 13:02:01  payment/3 -> drink/3  make_drink\n"
         "… and 11900 more\n"
         "\n"
-        "Remove the cause, and the next try succeeds. What led to the first: crema trace payment/1\n");
+        "Fix the cause, and the next attempt succeeds. Trace the first entry: crema trace payment/1\n");
   canned_node none("200 OK", R"({"more": 0, "messages": []})");
-  CHECK(crema({"outbox", "--url", none.url()}).out == "No message waits. Those that nobody could handle: crema deadletters list\n");
+  CHECK(crema({"outbox", "--url", none.url()}).out == "No messages are waiting. Failed messages: crema deadletters list\n");
 }
 
 TEST_CASE("cli: pending steps stand below the reason, with their askers") {
@@ -504,14 +504,14 @@ TEST_CASE("cli: pending steps stand below the reason, with their askers") {
   CHECK(r.out ==
         "payment is stopped; start it: crema context start payment\n"
         "  2021-01-19 13:01:59  payment/11 for order/11, undone by void_payment\n"
-        "waits for its asker, who is under way\n"
+        "waits for its caller, which is still in progress\n"
         "  2021-01-19 13:02:00  sale/7 for payment/12\n"
         "\n"
-        "What led to the first: crema trace payment/11\n");
+        "Trace the first entry: crema trace payment/11\n");
   canned_node json("200 OK", body);
   CHECK(nlohmann::json::parse(crema({"holds", "--json", "--url", json.url()}).out)["holds"].size() == 2);
   canned_node other("200 OK", "[]");
-  CHECK(crema({"holds", "--url", other.url()}).out == "No step is pending. Messages that wait: crema outbox\n");
+  CHECK(crema({"holds", "--url", other.url()}).out == "No step is pending. Waiting messages: crema outbox\n");
 }
 
 TEST_CASE("cli: books stand with both sides, then what differs, and a broken one is a failure") {
@@ -537,7 +537,7 @@ TEST_CASE("cli: books stand with both sides, then what differs, and a broken one
         "\n"
         "Not counted yet: 3 events\n"
         "\n"
-        "What led to the first: crema trace order/7. What waits: crema outbox\n");
+        "Trace the first entry: crema trace order/7. Waiting messages: crema outbox\n");
   canned_node json("200 OK", body);
   CHECK(crema({"books", "--json", "--url", json.url()}).code == 1);
   canned_node none("200 OK", R"({"status": "balanced", "books": []})");
@@ -558,8 +558,8 @@ TEST_CASE("cli: cluster status says who leads, and why a node is not reached") {
   CHECK_THAT(node.request(), Contains("GET /actuator/cluster HTTP/1.1"));
   CHECK_THAT(out, Contains("Cluster crema, led by n1 in term 3\n") && Contains("up for 12 s") && Contains("(asked)") &&
                       Contains("DOWN for 0.5 s: Connection refused"));
-  canned_node alone("200 OK", R"({"node": "n2", "leader": "", "problems": ["No node leads: wait."], "nodes": []})");
-  CHECK_THAT(crema({"cluster", "status", "--url", alone.url()}).out, Catch::Matchers::StartsWith("No node leads: wait.\n"));
+  canned_node alone("200 OK", R"({"node": "n2", "leader": "", "problems": ["There is no leader: wait."], "nodes": []})");
+  CHECK_THAT(crema({"cluster", "status", "--url", alone.url()}).out, Catch::Matchers::StartsWith("There is no leader: wait.\n"));
 }
 
 TEST_CASE("cli: what a node of a cluster is told by flags becomes its settings") {
@@ -568,7 +568,7 @@ TEST_CASE("cli: what a node of a cluster is told by flags becomes its settings")
             .code == 0);
   REQUIRE(s.serve);
   CHECK(s.serve->settings.get_text("cluster.node") == "n2");
-  CHECK_THAT(crema({"certs", "dir", "../n2"}).err, Contains("../n2 is neither a host's name nor an address"));
+  CHECK_THAT(crema({"certs", "dir", "../n2"}).err, Contains("../n2 is neither a host name nor an address"));
   CHECK(s.serve->settings.get_text("cluster.listen") == "10.0.0.2:7000");
   CHECK(s.serve->settings.get_list("cluster.join") == std::vector<std::string>{"10.0.0.1:7000", "10.0.0.3:7000"});
 }
@@ -582,7 +582,7 @@ TEST_CASE("cli: dead letters tell which may be sent again, and why not") {
 
 TEST_CASE("cli: something that is no crema is recognised") {
   canned_node node("200 OK", "<html>");
-  CHECK_THAT(crema({"deadletters", "list", "--url", node.url()}).err, Contains("is it a crema?"));
+  CHECK_THAT(crema({"deadletters", "list", "--url", node.url()}).err, Contains("is it a Crema node?"));
 }
 
 TEST_CASE("cli: no dead letters is said so") {

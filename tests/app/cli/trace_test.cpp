@@ -50,7 +50,7 @@ TEST_CASE("cli: a causal tree of no length, of long waits, and one that is not c
     "steps":[{"aggregate":"a/1","cause":"request","state":"recorded","events":[],"handledMs":0,"steps":[]}]})");
   CHECK(drawn_tree(one, {60, false}) ==
         "2021-02-25T04:28:24.716+0000, 0 ms\na/1  no change      +0 ms  #\n\n"
-        "A limit was met: older conversations or late messages are missing.\n");
+        "The trace is truncated: older conversations or late messages are missing.\n");
   one["steps"][0]["steps"] = json::parse(R"([{"aggregate":"a/1","cause":"timer","state":"recorded","message":"ring","handledMs":90000,
     "queuedMs":90000,"events":["Rung"],"steps":[]}])");
   CHECK_THAT(drawn_tree(one, {60, false}), Contains("`- a/1  timer ring -> Rung    +90.0 s"));

@@ -82,7 +82,7 @@ TEST_CASE("tls: given a handshake that hangs, then the time-out ends it") {
   boost::asio::ip::tcp::acceptor nobody(io, {boost::asio::ip::address_v4::loopback(), 0});  // the kernel connects, nobody answers
   const auto url = "https://127.0.0.1:" + std::to_string(nobody.local_endpoint().port()) + "/";
   const auto began = std::chrono::steady_clock::now();
-  CHECK(post_to(url, "", milliseconds(100)).trouble == "no answer in time, while shaking hands for TLS");
+  CHECK(post_to(url, "", milliseconds(100)).trouble == "timed out while performing the TLS handshake");
   const auto took = std::chrono::steady_clock::now() - began;
   CHECK(took >= milliseconds(100));
   CHECK(took < patience);
@@ -92,7 +92,7 @@ TEST_CASE("tls: given a server that is silent after the handshake, then the time
   const authority ca("Crema's test CA");
   const scratch_file file(ca.certificate_pem());
   receiver server({""}, server_tls(ca.issue("IP:127.0.0.1")));
-  CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).trouble == "no answer in time, while waiting for the answer");
+  CHECK(post_to(server.url("/"), file.path(), milliseconds(500)).trouble == "timed out while waiting for the response");
 }
 
 TEST_CASE("tls: given a server that does not speak it, then the handshake has failed") {

@@ -196,7 +196,7 @@ TEST_CASE("client: given a server that takes a request and is gone, then the ans
   CHECK(p.post(url + "/").status == 204);
   const auto lost = p.post(url + "/last");
   CHECK((lost.status == 0 && lost.connected && lost.sent));
-  CHECK_THAT(lost.trouble, Catch::Matchers::StartsWith("it was sent and got no answer"));
+  CHECK_THAT(lost.trouble, Catch::Matchers::StartsWith("the request got no response"));
   const auto refused = p.post(url + "/");
   CHECK_FALSE((refused.connected || refused.sent));
 }

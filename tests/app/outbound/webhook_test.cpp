@@ -140,7 +140,7 @@ TEST_CASE("webhook: a header of more than 8 KiB is read, one without end is not"
   CHECK(taken.is == verdict::delivered);
   CHECK(requests.size() == 1);
   const auto lines = outbound::header_bytes_max / 1000 + 2;
-  CHECK(answered({"HTTP/1.1 200 OK\r\n" + fill(lines)}).first.reason == "the answer is too long");
+  CHECK(answered({"HTTP/1.1 200 OK\r\n" + fill(lines)}).first.reason == "the response is too long");
 }
 
 TEST_CASE("webhook: a status line needs no reason phrase") {
@@ -225,7 +225,7 @@ TEST_CASE("webhook: given a receiver that never answers, then the try ends when 
   CHECK(deliver(fast).is == verdict::delivered);
   const auto late = report.get_future().get();
   CHECK(late.is == verdict::try_again);
-  CHECK(late.reason == "no answer in time, while waiting for the answer");
+  CHECK(late.reason == "timed out while waiting for the response");
   CHECK(std::chrono::steady_clock::now() - began >= milliseconds(100));
 }
 
@@ -259,7 +259,7 @@ TEST_CASE("client: given more exchanges than are kept, then the next is answered
     all.send(r, [&](const outbound::answer& a) { refused += ending || a.status != 0 ? 0 : 1; });
   CHECK(refused >= static_cast<int>(beyond));
   r.is_counted = false;
-  all.send(r, [&](const outbound::answer& a) { is_uncounted_refused = a.trouble.starts_with("too much"); });
+  all.send(r, [&](const outbound::answer& a) { is_uncounted_refused = a.trouble.starts_with("too many requests"); });
   CHECK_FALSE(is_uncounted_refused);
   ending = true;
 }
@@ -296,7 +296,7 @@ TEST_CASE("webhook: given a URL that cannot be posted to, then the start says wh
   const auto make = [](const std::string& url) { sink_to(url); };
   CHECK_THROWS_WITH(make("nonsense"), Contains("https://host:port/path"));
   CHECK_THROWS_WITH(make("ftp://host/"), Contains("must begin with http:// or https://"));
-  CHECK_THROWS_WITH(make("http://user:secret@host/"), Contains("no user"));
+  CHECK_THROWS_WITH(make("http://user:secret@host/"), Contains("must not contain a user"));
   CHECK_THROWS_WITH(make("http:///path"), Contains("names no host"));
 }
 

@@ -148,7 +148,7 @@ TEST_CASE("links: given a name that leads elsewhere, or no room, or no file, the
   const auto answer = sender.next();
   REQUIRE(answer);
   CHECK(answer->kind == frame_kind::refused);
-  CHECK(answer->payload.find("There is no room") == 0);
+  CHECK(answer->payload.find("There is no space") == 0);
 }
 
 TEST_CASE("links: given pieces that are not what was offered, then the file is not taken, and nothing of it is kept") {

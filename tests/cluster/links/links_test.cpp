@@ -120,9 +120,9 @@ TEST_CASE("links: given somebody who does not speak the format, then it is refus
   put_frame(corrupt, {frame_kind::hello, 0, "x"});
   corrupt.back() = 'y';
   put_frame(too_early, {frame_kind::message_end, 0, "x"});
-  const std::pair<std::string, std::string> cases[] = {{"GET /actuator/health HTTP/1.1\r\n\r\n", "a frame is longer than any may be"},
+  const std::pair<std::string, std::string> cases[] = {{"GET /actuator/health HTTP/1.1\r\n\r\n", "a frame exceeds the size limit"},
                                                        {corrupt, "does not match its checksum"},
-                                                       {too_early, "a frame of kind 7 does not belong here"}};
+                                                       {too_early, "a frame of kind 7 is unexpected"}};
   for (const auto& [bytes, why] : cases) {
     raw_connection stranger(n2.on.address());
     REQUIRE(stranger.write(bytes));
@@ -155,7 +155,7 @@ TEST_CASE("links: given more silent strangers than there is room for, then a nod
   for (int i = 0; i < 100; ++i) strangers.push_back(std::make_unique<raw_connection>(n2.on.address()));
   n1.dial("n2", n2.on.address());
   CHECK(n1.up("n2"));
-  CHECK(n2.refuses("others want to come in"));
+  CHECK(n2.refuses("it has not completed the handshake"));
 }
 
 TEST_CASE(
@@ -178,7 +178,7 @@ TEST_CASE(
   const raw_listener newer;
   n1.dial("n2", newer.address);
   const auto c = newer.welcome(7);
-  CHECK(n1.fails("n2", "it speaks version 7"));
+  CHECK(n1.fails("n2", "it uses version 7"));
 
   raw_connection next(n1.on.address());
   next.send({frame_kind::hello, 0, encode(hello{7, "ours", "cafeteria", "n2", "n1", link_purpose::messages, 1000})});

@@ -40,7 +40,7 @@ TEST_CASE("machines: given a key, then it tells who comes, and the file does not
   CHECK(v.who->has("barista"));
   CHECK(v.who->claims.at("branch") == "7");
   CHECK(all.judge_key(key, now_s + 10).refused == "It has expired.");
-  CHECK(all.judge_key(key + "0", now_s).refused == "The API key is not known here.");
+  CHECK(all.judge_key(key + "0", now_s).refused == "The API key is unknown.");
   CHECK_FALSE(all.judge_certificate("till-3", now_s).who);
 }
 
@@ -70,7 +70,7 @@ TEST_CASE("machines: what a node would refuse is not written") {
   (void)add_machine(file.path, {"books", {"manager"}, {}, "books.example", 0});
   const auto before = file.read();
   CHECK_THROWS_WITH(add_machine(file.path, {"", {"barista"}, {}, {}, 0}), Contains("has no name"));
-  CHECK_THROWS_WITH(add_machine(file.path, {"other", {"manager"}, {}, "books.example", 0}), Contains("known by the same"));
+  CHECK_THROWS_WITH(add_machine(file.path, {"other", {"manager"}, {}, "books.example", 0}), Contains("has the same"));
   CHECK(file.read() == before);
 }
 
@@ -79,11 +79,11 @@ TEST_CASE("machines: given a list that is wrong, then the entry is named and wha
   const auto key = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
   machine_list all(file.path);
   const std::pair<const char*, const char*> wrong[] = {
-      {"", "is no list of machines"},
+      {"", "is not a list of machines"},
       {R"({"machines": [{"roles": ["barista"]}]})", "machine 1 of "},
       {R"({"machines": [{"sub": "a"}]})", "needs either a key or a certificate"},
-      {R"({"machines": [{"sub": "a", "key": "secret"}]})", "a key that is no digest"},
-      {R"({"machines": [{"sub": "a", "certificate": "a", "exp": "tomorrow"}]})", "no number of seconds since 1970"},
+      {R"({"machines": [{"sub": "a", "key": "secret"}]})", "a key that is not a digest"},
+      {R"({"machines": [{"sub": "a", "certificate": "a", "exp": "tomorrow"}]})", "not a number of seconds since 1970"},
       {R"({"machines": [{"sub": "a", "certificate": "a"}, {"sub": "b", "certificate": "a"}]})", "machine 2 of "},
   };
   for (const auto& [text, why] : wrong) {

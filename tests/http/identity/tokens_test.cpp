@@ -56,7 +56,7 @@ TEST_CASE("tokens: given other keys, when they are read, then the old tokens do 
   const auto old = ours.issue(), fresh = next.issue();
   token_judge judge(ours.settings());
   REQUIRE(judge.judge(old, now_s).who);
-  CHECK_THAT(judge.judge(fresh, now_s).refused, Contains("not signed by a key that is known here"));
+  CHECK_THAT(judge.judge(fresh, now_s).refused, Contains("not signed by a known key"));
 
   std::ofstream(ours.settings().keys_file) << "{";
   CHECK_THROWS_WITH(judge.reload(), Contains("security.keysFile names ") && Contains("no public key for signatures"));
@@ -79,7 +79,7 @@ TEST_CASE("tokens: given another issuer or audience, or roles elsewhere, then th
   const issuer ours;
   const auto token = ours.issue({{"iss", "https://login.example"}, {"aud", "shop"}, {"role", "manager"}});
   auto s = ours.settings();
-  CHECK(token_judge(s).judge(token, now_s).refused == "The token is of another issuer.");
+  CHECK(token_judge(s).judge(token, now_s).refused == "The token is from another issuer.");
   s.issuer = "https://login.example";
   CHECK(token_judge(s).judge(token, now_s).refused == "The token is for another audience.");
   s.audience = "shop";
@@ -121,7 +121,7 @@ TEST_CASE("tokens: given somebody who signs out, then his token does not count, 
   REQUIRE(judge.judge(token, now_s).who);
   REQUIRE(judge.judge(spelling, now_s).who);
   judge.revoke(token, now_s);
-  for (const auto& again : {token, spelling}) CHECK(judge.judge(again, now_s).refused == "Whose token it is has signed out.");
+  for (const auto& again : {token, spelling}) CHECK(judge.judge(again, now_s).refused == "The token was revoked when its user signed out.");
   CHECK(judge.judge(other, now_s).who);
   judge.reload();
   CHECK_FALSE(judge.judge(token, now_s).who);
@@ -132,7 +132,7 @@ TEST_CASE("tokens: an ID token counts for the client that asked, with its nonce,
   const auto token = ours.issue({{"aud", "the node"}, {"nonce", "n"}});
   const token_judge judge(ours.settings());
   CHECK(judge.judge_id_token(token, "the node", "n", now_s).who);
-  CHECK(judge.judge_id_token(token, "the node", "m", now_s).refused == "The token answers another sign-in.");
+  CHECK(judge.judge_id_token(token, "the node", "m", now_s).refused == "The token belongs to another sign-in.");
   CHECK(judge.judge_id_token(token, "another", "n", now_s).refused == "The token is for another audience.");
   CHECK(judge.judge_id_token(token, "the node", "n", now_s + 1000).refused == "The token has expired.");
   CHECK_FALSE(judge.judge(token, now_s).who);

@@ -133,7 +133,7 @@ def test_nobody_notices_an_update(terminal):
 
 
 def test_logs_stay(terminal):
-    assert "told to stop" in terminal.type(block("Logs that stay"))
+    assert "shutdown requested" in terminal.type(block("Logs that stay"))
 
 
 def test_a_node_that_was_scaled_away_is_forgotten(terminal):

@@ -14,8 +14,8 @@
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/lmdb/lmdb_store.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::whole_data_test {
 
@@ -88,7 +88,7 @@ TEST_CASE("whole: an empty data file, or none where there was one, is refused an
   CHECK(fs::file_size(file) == 0);
   fs::remove(file);
   CHECK(opening(d.path).code == storage_errc::corrupt);
-  CHECK_THAT(opening(d.path).text, Catch::Contains("is missing where there was one"));
+  CHECK_THAT(opening(d.path).text, Catch::Contains("is missing from an initialized directory"));
   CHECK_FALSE(fs::exists(file));
 
   temporary_directory copied;  // only the data file, as from a backup
@@ -108,7 +108,7 @@ TEST_CASE("whole: a directory that was begun and never had a commit is made anew
     fs::resize_file(d.path / "data.mdb", bytes);
     CHECK(opening(d.path).text.empty());
   }
-  CHECK_THAT(opening(d.path, reading()).text, Catch::Contains("not made to its end"));
+  CHECK_THAT(opening(d.path, reading()).text, Catch::Contains("not fully initialized"));
   fs::resize_file(d.path / "data.mdb", 64U << 20U);  // nobody begins with so much
   CHECK(opening(d.path).code == storage_errc::corrupt);
   fs::resize_file(d.path / "data.mdb", 4096);
@@ -235,7 +235,7 @@ TEST_CASE("whole: a closed file that was cut short is refused, a killed process'
     fs::resize_file(file, cut);
     for (int again = 0; again < 2; ++again) {
       if (at == closed.path) {
-        CHECK_THAT(opening(at).text, Catch::Contains("it ends before what is in it"));
+        CHECK_THAT(opening(at).text, Catch::Contains("it is shorter than its contents require"));
       } else {
         const auto s = open_lmdb(at);
         CHECK_FALSE(s->doubt().empty());

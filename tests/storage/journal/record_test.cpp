@@ -204,7 +204,7 @@ TEST_CASE("record: given a dead letter, then it says how its message had come, a
   }
   auto unknown = encode_dead_letter(plain, the_types());
   unknown.back() = 3;
-  CHECK_THROWS_WITH(decode_dead_letter(unknown, the_system().catalog()), Catch::Contains("of no known kind"));
+  CHECK_THROWS_WITH(decode_dead_letter(unknown, the_system().catalog()), Catch::Contains("of an unknown kind"));
 }
 
 }  // namespace crema::record_test

@@ -12,10 +12,10 @@
 #include "storage/lmdb/lmdb_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/packed/packed_store.hpp"
+#include "testkit/chance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/storage/lmdb/data_file.hpp"
 #include "tests/storage/small_system.hpp"
-#include "testkit/disk/temporary_directory.hpp"
-#include "testkit/chance.hpp"
 
 namespace crema::page_check_test {
 
@@ -143,7 +143,8 @@ TEST_CASE("page check: given a page in use with another number in its head, then
     INFO("page " << page);
     const auto report = report_on(bytes);
     REQUIRE_FALSE(report.sound());
-    CHECK_THAT(report.faults.front(), Catch::Contains("Page " + std::to_string(page)) && Catch::Contains("is not what the tree leads to"));
+    CHECK_THAT(report.faults.front(),
+               Catch::Contains("Page " + std::to_string(page)) && Catch::Contains("is not the page that the tree refers to"));
   }
   CHECK(in_use > 20);
 }
@@ -194,7 +195,7 @@ TEST_CASE("page check: given a file that ends within a value, then the value's t
   const auto has = [&](const std::string& text) {
     return std::any_of(report.faults.begin(), report.faults.end(), [&](const auto& fault) { return fault == text; });
   };
-  CHECK(has("Page " + std::to_string(f.second + 2) + " of table 'state' is behind the end of the file, which was cut short."));
+  CHECK(has("Page " + std::to_string(f.second + 2) + " of table 'state' is beyond the end of the file, which was truncated."));
 }
 
 TEST_CASE("page check: given an entry that reaches behind its page, then it is noticed") {

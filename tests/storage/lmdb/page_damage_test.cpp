@@ -101,7 +101,7 @@ TEST_CASE("page damage: given any other table that is damaged, then a restore ma
     const auto to = make_memory_store();
     CHECK(restored_from(d, {}, *to).records == cups_in_file + 1);
     CHECK(verify(*to, the_system(), quiet).clean());
-    CHECK_THAT(report_of(z.report).advice, Catch::Contains("'crema restore' from this directory makes everything else anew"));
+    CHECK_THAT(report_of(z.report).advice, Catch::Contains("'crema restore' from this directory rebuilds everything else"));
   }
 }
 
@@ -116,7 +116,7 @@ TEST_CASE("page damage: given any page in use that is lost, then the report of v
     const auto text = to_text(report), json = to_json(report);
     CHECK(text.find("FAULT: Page " + std::to_string(z.page) + " of ") == 0);  // no figures: nothing was counted
     CHECK(text.find("clean") == std::string::npos);
-    CHECK(text.find("nothing else was looked at") != std::string::npos);
+    CHECK(text.find("nothing else was checked") != std::string::npos);
     CHECK(json.find("{\"clean\":false,\"readable\":false,") == 0);
     CHECK(json.find("\"faultsTotal\":0") == std::string::npos);
   }
@@ -128,7 +128,7 @@ TEST_CASE("page damage: given a file in doubt, then it is refused with the first
     const auto& z = some_zeroed([&](const page_zeroed& p) { return p.only(t); });
     const auto d = directory_with(z);
     CHECK_THROWS_WITH(require_sound_pages(d.directory.path, "It was copied"),
-                      Catch::Contains("It was copied, and it is not whole. The first of " + std::to_string(z.report.faults_total) +
+                      Catch::Contains("It was copied, and it is incomplete. The first of " + std::to_string(z.report.faults_total) +
                                       " faults: Page " + std::to_string(z.page) + " of table"));
   }
 }

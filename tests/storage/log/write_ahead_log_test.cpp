@@ -15,8 +15,8 @@
 
 #include "storage/log/segment.hpp"
 #include "storage/store.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::write_ahead_log_test {
 
@@ -232,7 +232,7 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
   const auto kept = content(found[2]);
   SECTION("one in the middle is gone") {
     fs::remove(found[2]);
-    CHECK(refusal(b).find(found[2].filename().string() + " at offset 0, which is not there") != std::string::npos);
+    CHECK(refusal(b).find(found[2].filename().string() + " at offset 0, which is missing") != std::string::npos);
   }
   SECTION("one has another's content") {
     fs::copy_file(found[1], found[2], fs::copy_options::overwrite_existing);
@@ -244,7 +244,7 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
     make_log(other.directory, 100, other.options);
     (void)append_some(*other.open(), 1, 40);
     fs::copy_file(other.files()[2], found[2], fs::copy_options::overwrite_existing);
-    CHECK(refusal(b).find("of another log") != std::string::npos);
+    CHECK(refusal(b).find("belongs to a different log") != std::string::npos);
   }
   SECTION("all that have entries are gone") {
     const auto next = segment_name(found.size() + 1);

@@ -138,7 +138,7 @@ TEST_CASE("logged: given a log that is missing, of other data, cut or damaged, t
   SECTION("missing, after a kill") {
     b.kill(std::move(s));
     fs::remove_all(b.log);
-    CHECK(why_not(b, storage_errc::corrupt).find("is not there") != std::string::npos);
+    CHECK(why_not(b, storage_errc::corrupt).find("is missing") != std::string::npos);
   }
   SECTION("missing, after it was closed, opened and killed") {
     s.reset();
@@ -146,7 +146,7 @@ TEST_CASE("logged: given a log that is missing, of other data, cut or damaged, t
     put(*s, "new", "1");
     b.kill(std::move(s));
     fs::remove_all(b.log);
-    CHECK(why_not(b, storage_errc::corrupt).find("is not there") != std::string::npos);
+    CHECK(why_not(b, storage_errc::corrupt).find("is missing") != std::string::npos);
   }
   SECTION("of other data") {
     b.kill(std::move(s));

@@ -70,7 +70,7 @@ std::string refusal_of(const store& s, const fs::path& copy) {
     s.update_copy(copy, {});
   } catch (const storage_error& e) {
     CHECK(e.code() == storage_errc::outdated);
-    CHECK(std::string(e.what()).find("make a whole backup into a new directory") != std::string::npos);
+    CHECK(std::string(e.what()).find("make a full backup into a new directory") != std::string::npos);
     return e.what();
   }
   return {};
@@ -100,7 +100,7 @@ TEST_CASE("incremental backup: given commits, flushes and restarts between them,
 TEST_CASE("incremental backup: given no backup yet, then it says to make a whole one first") {
   bed b;
   const auto s = b.open(b.data);
-  const auto first = Catch::Contains("make a whole one first, without --incremental");
+  const auto first = Catch::Contains("make a full backup first, without --incremental");
   CHECK_THROWS_WITH(s->update_copy(b.copy, {}), first);
   fs::create_directory(b.copy);
   CHECK_THROWS_WITH(s->update_copy(b.copy, {}), first);
@@ -150,7 +150,7 @@ TEST_CASE("incremental backup: given a directory that is no backup of this node 
       s->accept();
       const auto before = b.in(b.copy);
       b.commit(*s, more);
-      CHECK(refusal_of(*s, b.copy).find("put back to an earlier state") != std::string::npos);
+      CHECK(refusal_of(*s, b.copy).find("was reverted to an earlier state") != std::string::npos);
       CHECK(b.in(b.copy) == before);
       fs::remove_all(b.copy);
       s->copy_to(b.copy, {});

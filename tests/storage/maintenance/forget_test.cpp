@@ -93,7 +93,7 @@ TEST_CASE("forget: given a message about him that has not arrived, then it has t
   m.payload = value::of(cup_made{phone, 1});
   sends.messages = {m};
   e.look(sends);
-  CHECK_THROWS_WITH(e.require_found(), Catch::Contains("still under way"));
+  CHECK_THROWS_WITH(e.require_found(), Catch::Contains("still pending"));
   takes.consumed = {m.ref};
   e.look(takes);
   e.require_found();
@@ -112,7 +112,7 @@ TEST_CASE("forget: given a text as long as what takes its place, then a key that
 TEST_CASE("forget: given an aggregate, then only what is personal in it goes") {
   eraser e(the_system(), {"cup/1"}, seed);
   auto mine = step(1, cup_made{phone, 2}), other = step(2, cup_made{phone, 2});
-  CHECK_THROWS_WITH(e.require_found(), Catch::Contains("there is nothing of 'cup/1'"));
+  CHECK_THROWS_WITH(e.require_found(), Catch::Contains("no data matches 'cup/1'"));
   e.look(mine);
   e.require_found();
   CHECK(e.erase(mine));
@@ -121,13 +121,13 @@ TEST_CASE("forget: given an aggregate, then only what is personal in it goes") {
 }
 
 TEST_CASE("forget: who cannot be meant, or is not there, is refused with what can be") {
-  const std::pair<const char*, const char*> wrong[] = {{"qty=2", "names no personal text of small; there are phone"},
-                                                       {"phone=", "names no personal text"},
-                                                       {"cup", "'cup' is nobody"},
-                                                       {"cup/x", "'cup/x' is nobody"},
-                                                       {"mug/1", "'mug/1' is nobody"}};
+  const std::pair<const char*, const char*> wrong[] = {{"qty=2", "names no personal field of small; there are phone"},
+                                                       {"phone=", "names no personal field"},
+                                                       {"cup", "'cup' identifies no person"},
+                                                       {"cup/x", "'cup/x' identifies no person"},
+                                                       {"mug/1", "'mug/1' identifies no person"}};
   for (const auto& [whom, why] : wrong) CHECK_THROWS_WITH(eraser(the_system(), {whom}, seed), Catch::Contains(why));
-  CHECK_THROWS_WITH(eraser(the_system(), {"phone=1"}, seed).require_found(), Catch::Contains("there is nothing of 'phone=1'"));
+  CHECK_THROWS_WITH(eraser(the_system(), {"phone=1"}, seed).require_found(), Catch::Contains("no data matches 'phone=1'"));
 }
 
 }  // namespace crema::forget_test

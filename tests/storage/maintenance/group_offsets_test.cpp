@@ -120,7 +120,7 @@ TEST_CASE("group offsets: given a restore up to an event, then a group goes on w
   CHECK(offsets_in(restored(data, 1, {75, {}})).begin()->second.metadata == "mine");
   CHECK(unread(restored(data, 1, {30, {}}, &report), of_cups).empty());
   CHECK_THAT(to_text(report),
-             Catch::Contains("not kept: what was recorded after offset 30") && Catch::Contains("not kept: the metadata of group"));
+             Catch::Contains("not kept: the events after offset 30") && Catch::Contains("not kept: the metadata of group"));
 }
 
 TEST_CASE("group offsets: given a backup whose shards have not come equally far, then a group keeps its place, and the rest is listed") {
@@ -140,10 +140,10 @@ TEST_CASE("restore: what is not kept is listed") {
   restore_report report;
   const auto two = restored(data, 2, {}, &report);
   CHECK(report.not_kept ==
-        std::vector<std::string>{"the history: members of groups join again, and a reader that keeps its own place has to begin again",
+        std::vector<std::string>{"the history: members of groups join again, and a reader that keeps its own position must start over",
                                  "the offsets of group 'billing' in small.saucer: this system has no such topic or partition",
                                  "the numbers of the rows of /lines",
-                                 "the age of idempotency keys: expired ones count again for runtime.idempotencyHours"});
+                                 "the age of idempotency keys: expired ones are valid again for runtime.idempotencyHours"});
   restored(two, 1, {}, &report);
   CHECK_THAT(to_text(report), Catch::Contains("not kept: the order of existing rows"));
 }

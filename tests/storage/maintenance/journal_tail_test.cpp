@@ -239,9 +239,9 @@ TEST_CASE("journal tail: given one that is damaged, cut, missing or of another b
     CHECK_THROWS_WITH(open_with(whole.substr(0, at)), Contains("shard-1/tail is damaged"));
   }
   for (const shard_id other : {0U, 2U})
-    CHECK_THROWS_WITH(open_with(bytes_of(b.path_of(other) / tail_file_name)), Contains("shard-1/tail is of another backup"));
+    CHECK_THROWS_WITH(open_with(bytes_of(b.path_of(other) / tail_file_name)), Contains("shard-1/tail is from another backup"));
   if (!is_updating)
-    CHECK_THROWS_WITH(open_with(bytes_of(later.path_of(1) / tail_file_name)), Contains("shard-1/tail is of another backup"));
+    CHECK_THROWS_WITH(open_with(bytes_of(later.path_of(1) / tail_file_name)), Contains("shard-1/tail is from another backup"));
   fs::remove(file);
   CHECK_THROWS_WITH(b.open(), Contains("shard-1/tail is missing"));
   CHECK_NOTHROW(open_with(whole));

@@ -151,14 +151,14 @@ const std::vector<corruption> corruptions{
      "cup/1 has no state row"},
     {"a gone row is lost",
      [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); }); },
-     "cup/2 has no state row among those that are gone"},
+     "cup/2 has no state row in the archive"},
     {"a state row says something else",
      [](store& s) {
        change(s, [](transaction& tx) {
          tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
        });
      },
-     "has another 'qty'"},
+     "has a value of 'qty'"},
     {"a state row's version",
      [](store& s) {
        change(s, [](transaction& tx) {
@@ -178,7 +178,7 @@ const std::vector<corruption> corruptions{
          tx.put(table::state, row_key(of_context(cups), 2), row);
        });
      },
-     "cup/2 is there twice"},
+     "cup/2 is stored twice"},
     {"an index entry is lost",
      [](store& s) {
        change(s, [](transaction& tx) {
@@ -192,10 +192,10 @@ const std::vector<corruption> corruptions{
          tx.put(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
        });
      },
-     "entry of cup/3 that its row does not make"},
+     "entry of cup/3 that does not match its row"},
     {"a key leads elsewhere",
      [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); }); },
-     "tally/7 is not the one that is found under its key"},
+     "tally/7 is not the aggregate that its key refers to"},
     {"a count of rows",
      [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); }); },
      "The count of 'cup' says 9 rows"},
@@ -216,7 +216,7 @@ const std::vector<corruption> corruptions{
        const auto e = first_of(s, table::outbox);
        change(s, [&](transaction& tx) { tx.put(table::outbox, e.first, flipped(e.second, 0)); });
      },
-     "The outbox holds another"},
+     "The outbox entry for"},
     {"a timer is lost",
      [](store& s) {
        const auto e = first_of(s, table::timers);
@@ -240,7 +240,7 @@ const std::vector<corruption> corruptions{
        const auto e = first_of(s, table::idempotency);
        change(s, [&](transaction& tx) { tx.put(table::idempotency, e.first, flipped(e.second, 0)); });
      },
-     "keeps another answer"},
+     "has a response that differs"},
     {"an idempotency key too many",
      [](store& s) {
        const auto e = first_of(s, table::idempotency);
@@ -272,7 +272,7 @@ const std::vector<corruption> corruptions{
      [](store& s) {
        change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 1), encode_row({0, 1}, value::of(shelf{"xxx"}))); });
      },
-     "The view row shelf/1 is not what the journal leads to"},
+     "The view row shelf/1 does not match the journal"},
     {"a view row too many",
      [](store& s) {
        change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 2), encode_row({0, 1}, value::of(shelf{"020"}))); });
@@ -284,7 +284,7 @@ const std::vector<corruption> corruptions{
          tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
        });
      },
-     "entry of shelf/1 that its row does not make"},
+     "entry of shelf/1 that does not match its row"},
     {"a view's index entry in place of another",
      [](store& s) {
        change(s, [](transaction& tx) {
@@ -585,7 +585,7 @@ TEST_CASE("verify: given a message settled twice, or never put, then that is a f
   auto twice = hand::step(cups, 2, {});
   twice.consumed = {outbox_ref{{cups, 2}, {1, 1}}};
   p.writer.write(std::move(twice));
-  CHECK(all_of(verify(*p.disk, the_system(), quiet)).find("settles message 1-1, which was not outstanding") != std::string::npos);
+  CHECK(all_of(verify(*p.disk, the_system(), quiet)).find("completes message 1-1, which was not outstanding") != std::string::npos);
 }
 
 TEST_CASE("verify: given views that are behind the journal, then they are compared up to where they stand") {
@@ -693,7 +693,7 @@ TEST_CASE("restore: given a backup, then what is restored begins another history
   CHECK(history_of(*to) == "000000000000000b");
   prepare(*to, the_system(), partitions, 0xc);
   CHECK(history_of(*to) == "000000000000000b");
-  CHECK_THROWS_WITH(history_of(*make_memory_store()), Catch::Contains("does not name its history"));
+  CHECK_THROWS_WITH(history_of(*make_memory_store()), Catch::Contains("has no history"));
 }
 
 TEST_CASE("restore: given a directory with something in it, no data, or a damaged record, then it is refused") {
@@ -748,7 +748,7 @@ TEST_CASE("cores: given a failure on another thread, then the caller gets it") {
 
   auto faulty = make_system();
   faulty.views[shelves].projections.back().apply = [](row_store&, const void*, const event_meta&) { throw std::runtime_error("a bug"); };
-  CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_history, {}, {quiet, 3}), Catch::Contains("cannot take in record 702 (a bug)"));
+  CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_history, {}, {quiet, 3}), Catch::Contains("cannot apply record 702 (a bug)"));
   const auto report = verify(*to, the_system(), quiet);
   CHECK(report.records == 6000);
   CHECK_THAT(to_text(report), Catch::Contains("/shelves is being built") && Catch::Contains("clean:"));

@@ -76,7 +76,7 @@ TEST_CASE("restore target: given a first record from a clock that ran ahead, the
 
 TEST_CASE("restore target: given a time that came twice, then it is refused with each of its ends, what came once is taken") {
   const auto disk = journal_of({10'000, 20'000, 30'000, 12'000, 22'000, 32'000});
-  CHECK_THROWS_WITH(end_of(*disk, 20'000), Catch::Contains("came 2 times") && Catch::Contains("2 (1970-01-01T00:00:20.000") &&
+  CHECK_THROWS_WITH(end_of(*disk, 20'000), Catch::Contains("occurred 2 times") && Catch::Contains("2 (1970-01-01T00:00:20.000") &&
                                                Catch::Contains("4 (1970-01-01T00:00:12.000"));
   CHECK(end_of(*disk, 11'000) == 1);
   CHECK(end_of(*disk, 30'000) == 5);
@@ -87,7 +87,7 @@ TEST_CASE("restore target: given records that changed places within a second, th
   const auto disk = journal_of({10'000, 10'900, 10'400, 10'300, 20'000});
   CHECK(end_of(*disk, 10'350) == 4);
   const auto apart = journal_of({10'000, 11'351, 10'350, 20'000});
-  CHECK_THROWS_WITH(end_of(*apart, 10'350), Catch::Contains("came 2 times"));
+  CHECK_THROWS_WITH(end_of(*apart, 10'350), Catch::Contains("occurred 2 times"));
 }
 
 TEST_CASE("restore target: given a time in a journal with a damaged record, then it is refused with the offset that can be restored") {

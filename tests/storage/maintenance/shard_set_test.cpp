@@ -5,8 +5,8 @@
 
 #include "storage/directory/data_directory.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "tests/storage/small_system.hpp"
 #include "testkit/disk/temporary_directory.hpp"
+#include "tests/storage/small_system.hpp"
 
 namespace crema::shard_set_test {
 
@@ -68,7 +68,7 @@ TEST_CASE("shard set: given a backup with a shard of another moment or another h
   for (const auto* const other : {&earlier, &foreign}) {
     fs::remove_all(b.backup / "shard-1");
     fs::rename(other->backup / "shard-1", b.backup / "shard-1");
-    CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-1 is of another backup"));
+    CHECK_THROWS_WITH(check_all(b.backup), Contains("shard-1 is from another backup"));
   }
 }
 

@@ -98,7 +98,7 @@ TEST_CASE("unfinished: given entries without a format, then it is no new directo
   const auto tx = disk->write();
   tx->put(table::state, "a", "1");
   tx->commit();
-  CHECK_THAT(refusal(*disk), Catch::Contains("not whole"));
+  CHECK_THAT(refusal(*disk), Catch::Contains("is incomplete"));
 }
 
 }  // namespace crema::unfinished_test

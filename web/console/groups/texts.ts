@@ -16,16 +16,16 @@ export const say = texts({
   end: ["End", "끝 오프셋"],
   lag: ["Lag", "랙"],
   delete: ["Delete", "삭제"],
-  deleteSure: ["Forget how far it has read?", "어디까지 읽었는지 지울까요?"],
+  deleteSure: ["Delete its committed offsets?", "어디까지 읽었는지 지울까요?"],
   deleted: ["The group is deleted.", "그룹을 삭제했습니다."],
   howToRead: ["Read as a group", "그룹으로 읽기"],
   byHttp: [
-    "The members of a group share the events, and the node keeps their place. By HTTP:",
+    "The members of a group share the events, and the node stores their offsets. By HTTP:",
     "그룹의 멤버는 이벤트를 나누어 읽고, 읽은 위치는 노드가 보관합니다. HTTP로 읽기:",
   ],
-  byKafka: ["Kafka's clients can read these topics: {topics}.", "Kafka 클라이언트가 읽을 수 있는 토픽: {topics}."],
+  byKafka: ["Kafka clients can read these topics: {topics}.", "Kafka 클라이언트가 읽을 수 있는 토픽: {topics}."],
   kafkaIsOff: [
-    "For Kafka's clients, start the node with:",
+    "For Kafka clients, start the node with:",
     "Kafka 클라이언트로 읽으려면 노드를 다음 옵션으로 시작하세요:",
   ],
 });

@@ -2,15 +2,15 @@ import { texts } from "../../core/texts";
 
 export const say = texts({
   about: [
-    "A change takes effect at the next start. What is set later wins: default, file, environment, flags.",
+    "A change takes effect at the next start. Later sources override earlier ones: default, file, environment, flags.",
     "변경한 값은 다음에 시작할 때 적용됩니다. 기본값, 파일, 환경 변수, 플래그 순으로 뒤의 값이 우선합니다.",
   ],
   find: ["Find a setting", "설정 찾기"],
-  changed: ["Only what is not the default", "기본값이 아닌 것만"],
+  changed: ["Only non-default values", "기본값이 아닌 것만"],
   found: ["{count} of {all} settings", "설정 {all}개 중 {count}개"],
-  noneFound: ["No setting has these words.", "검색어가 들어 있는 설정이 없습니다."],
+  noneFound: ["No setting matches.", "검색어가 들어 있는 설정이 없습니다."],
   noneChanged: [
-    "Everything is as it comes. Set something with --set name=value.",
+    "All settings have their defaults. Change one with --set name=value.",
     "모두 기본값입니다. --set 이름=값 으로 바꿀 수 있습니다.",
   ],
   name: ["Setting", "설정"],
@@ -21,5 +21,5 @@ export const say = texts({
   default: ["default", "기본값"],
   otherwise: ["default: {value}", "기본값: {value}"],
   empty: ["(empty)", "(비어 있음)"],
-  fixed: ["Fixed when the data directory is made.", "데이터 디렉터리를 만들 때 정해집니다."],
+  fixed: ["Fixed when the data directory is created.", "데이터 디렉터리를 만들 때 정해집니다."],
 });

@@ -2,11 +2,11 @@ import { texts } from "../../core/texts";
 
 export const say = texts({
   about: [
-    "Each part is restarted alone when it fails. Its supervisor gives up, and is restarted itself, if that happens too often.",
+    "A supervisor restarts only the actor that failed. After too many failures, the supervisor itself is restarted.",
     "실패한 부분만 따로 재시작합니다. 너무 자주 실패하면 감독자가 포기하고, 감독자 자신이 재시작됩니다.",
   ],
-  running: ["runs", "실행 중"],
-  restarting: ["waits to restart", "재시작 대기"],
+  running: ["running", "실행 중"],
+  restarting: ["waiting to restart", "재시작 대기"],
   stopped: ["stopped", "중지됨"],
   startsIn: ["starts in {time}", "{time} 후 시작"],
   active: ["{count} active", "활성 {count}"],
@@ -21,8 +21,8 @@ export const say = texts({
   ],
   nextTry: ["next try in {time}", "{time} 후 다시 시도"],
   lastChanges: ["Since you opened this page", "이 페이지를 연 뒤의 변화"],
-  noChanges: ["Nobody failed.", "실패가 없었습니다."],
-  letFail: ["Let something fail", "직접 실패시켜 보기"],
+  noChanges: ["No failures.", "실패가 없었습니다."],
+  letFail: ["Inject a fault", "직접 실패시켜 보기"],
   was_restarted: ["was restarted", "재시작됨"],
   was_stopped: ["was stopped", "중지됨"],
   was_started: ["was started", "시작됨"],

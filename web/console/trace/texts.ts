@@ -1,10 +1,7 @@
 import { texts } from "../../core/texts";
 
 export const say = texts({
-  searchLabel: [
-    "An order, a trace id, or what a customer knows: a phone number",
-    "주문, 트레이스 ID 또는 고객이 아는 값(전화번호 등)",
-  ],
+  searchLabel: ["An order, a trace id or a phone number", "주문, 트레이스 ID 또는 고객이 아는 값(전화번호 등)"],
   example: ["order/11", "order/11"],
   find: ["Find", "찾기"],
   recent: ["Recent requests", "최근 요청"],
@@ -14,7 +11,7 @@ export const say = texts({
   ],
   found: ["Found for “{wanted}”", "“{wanted}” 검색 결과"],
   nothingFound: [
-    "Nothing has “{wanted}”. Finders look for the whole value, exactly as it was sent.",
+    "No results for “{wanted}”. Finders look for the whole value, exactly as it was sent.",
     "“{wanted}”에 해당하는 항목이 없습니다. 보낸 값과 정확히 같아야 찾을 수 있습니다.",
   ],
   noContext: [
@@ -22,22 +19,22 @@ export const say = texts({
     "이 시스템에는 “{name}” 컨텍스트가 없습니다. 있는 컨텍스트: {all}.",
   ],
   gone: [
-    "The node no longer remembers this trace. What happened is in the journal: search for the order itself.",
+    "This trace is no longer in memory. Its events are in the journal: search for the order itself.",
     "노드가 이 트레이스를 더 이상 기억하지 않습니다. 무슨 일이 있었는지는 저널에 있으니 주문으로 검색해 주세요.",
   ],
   incomplete: [
-    "This order has a long history. Its oldest conversations are left out.",
+    "This order has many events. Its oldest conversations are left out.",
     "기록이 긴 주문입니다. 가장 오래된 대화는 생략되었습니다.",
   ],
   step: ["Step", "단계"],
   outcome: ["Outcome", "결과"],
   when: ["After", "시점"],
   time: ["Time", "시간"],
-  between: ["Who said what to whom", "컨텍스트 간의 대화"],
+  between: ["Sequence diagram", "컨텍스트 간의 대화"],
   client: ["client", "클라이언트"],
-  spans: ["Where the time went", "시간이 걸린 곳"],
+  spans: ["Time breakdown", "시간이 걸린 곳"],
   noSpans: [
-    "The node no longer remembers these times. They are kept in memory, for the newest requests.",
+    "These timings are no longer available. The node keeps them in memory for recent requests only.",
     "노드가 이 시간을 더 이상 기억하지 않습니다. 최근 요청의 시간만 메모리에 보관됩니다.",
   ],
   part: ["Part", "부분"],
@@ -67,7 +64,7 @@ export const say = texts({
   unknown: ["not found", "찾을 수 없음"],
   undone: ["undone", "취소됨"],
   failedTries: ["{count} failed tries", "실패 {count}회"],
-  whyWaits: ["Why does it wait?", "왜 기다리나요?"],
+  whyWaits: ["Why is it waiting?", "왜 기다리나요?"],
   command: ["Command", "명령"],
   noEvents: ["Nothing was recorded.", "기록된 것이 없습니다."],
   waited: ["Waited", "대기"],
@@ -78,6 +75,6 @@ export const say = texts({
   openRow: ["Open {name}", "{name} 열기"],
   openEvent: ["Open the event", "이벤트 열기"],
   notes: ["Notes", "메모"],
-  aggregateOf: ["The way of {name}", "{name}의 경로"],
+  aggregateOf: ["Trace of {name}", "{name}의 경로"],
   failed: ["failed", "실패"],
 });
