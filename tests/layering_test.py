@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Holds every #include to the layering of docs/ARCHITECTURE.md ("Who may include whom").
+"""Holds every #include to the layering of docs/ARCHITECTURE.md ("Layering").
 
 A folder at the top is a layer, or a folder in it that has a rule of its own. For each, RULES says which of the project's folders and which libraries it may include; a folder
 without a rule may hold no C++ at all. Run by ctest and by `ninja check`; the canaries at the end prove that it can fail.

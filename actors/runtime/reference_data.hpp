@@ -1,4 +1,4 @@
-// The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 74).
+// The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 105).
 //
 // A commit that changes this shard's rows drops the cache before its answer leaves. The rows of other shards are copies, which
 // actors/messaging/reference_copier keeps current (ADR 105). Requests for that actor wait here, so they outlast its restart.

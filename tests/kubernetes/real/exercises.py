@@ -97,7 +97,7 @@ def test_three_nodes_begin_with_shards(terminal):
 
 
 def test_a_drained_node_is_sent_nothing(terminal):
-    drain, _, add = block("Readiness: a node that is sent nothing").splitlines()
+    drain, _, add = block("Readiness").splitlines()
     terminal.type(drain)
     wait_until(lambda: terminal.pod("crema-1") == (False, 0), READY_S, "crema-1 0/1")
     terminal.type(add)
@@ -111,7 +111,7 @@ def test_a_killed_node_is_started_again(terminal):
 
 
 def test_a_zombie_is_started_anew(terminal):
-    terminal.type("\n".join(block("For customers").splitlines()[-2:]))
+    terminal.type("\n".join(block("Public access").splitlines()[-2:]))
     terminal.upgrade(block("Self-healing", 1))
     terminal.type(block("Self-healing", 2))
     wait_until(lambda: terminal.pod("crema-0") == (True, 1), 2 * READY_S, "crema-0 is started anew", pause_s=1)
@@ -126,29 +126,29 @@ def test_a_circuit_opens(terminal):
 
 def test_nobody_notices_an_update(terminal):
     terminal.upgrade("")
-    restart = subprocess.Popen(["bash", "-ec", block("An update that nobody notices")])
+    restart = subprocess.Popen(["bash", "-ec", block("Rolling update")])
     figures = terminal.siege("-c10", "-d0.1", "-t60S")
     assert restart.poll() == 0, "the load was over before the update"
     assert figures["failed_transactions"] == 0 and figures["availability"] == 100.0
 
 
 def test_logs_stay(terminal):
-    assert "shutdown requested" in terminal.type(block("Logs that stay"))
+    assert "shutdown requested" in terminal.type(block("Persistent logs"))
 
 
 def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     """With all that the chart can do, but for what this machine lacks: others beside it, and the Prometheus operator."""
     terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf links access")
-    terminal.type(block("For customers"))
+    terminal.type(block("Public access"))
     terminal.type("helm install crema deploy/helm/crema -f deploy/helm/crema/examples/everything.yaml"
                   " --set spread=preferred,serviceMonitor.enabled=false")
     terminal.type(ROLLED_OUT)
     terminal.type("helm test crema")
-    out, back = block("Nodes that come with the load", 1).splitlines()
+    out, back = block("Autoscaling", 1).splitlines()
     terminal.type(f"{out}\n{ROLLED_OUT}")
-    wait_until(lambda: "crema-3 " in terminal.type(block("For customers", 1)), READY_S, "crema-3 takes part", pause_s=1)
+    wait_until(lambda: "crema-3 " in terminal.type(block("Public access", 1)), READY_S, "crema-3 takes part", pause_s=1)
     terminal.type(back)
-    wait_until(lambda: "crema-3 " not in terminal.type(block("For customers", 1)), 3 * READY_S, "the cluster forgets crema-3", pause_s=1)
+    wait_until(lambda: "crema-3 " not in terminal.type(block("Public access", 1)), 3 * READY_S, "the cluster forgets crema-3", pause_s=1)
     terminal.type("helm uninstall crema --wait; kubectl delete pvc --all")
 
 
