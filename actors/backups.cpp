@@ -32,7 +32,7 @@ void backups::start(const backup_request& wanted, std::function<void(std::option
   const std::lock_guard lock(mutex_);
   std::erase_if(under_way_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
-    const auto tell = std::exchange(done, nullptr);  // the task is kept for longer than what this holds should be
+    const auto tell = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
     try {
       if (wanted.incremental)
         of_.update_copy(wanted.directory, stop_.get_token());

@@ -12,10 +12,10 @@
 
 namespace crema::actors {
 
-/// Copies of a running store that are being made, each on a thread of its own.
+/// The online backups in progress, each on its own thread.
 class backups {
  public:
-  /// A simulation has its own.
+  /// Replaced in the simulation.
   struct threads {
     std::function<std::shared_future<void>(std::function<void()>)> spawn;
     std::function<void(const std::shared_future<void>&)> join;
@@ -26,9 +26,9 @@ class backups {
 
   /// `done` is called once, on any thread.
   void start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done);
-  /// Those under way end soon, refused, and leave nothing. None starts afterwards.
+  /// Running backups fail promptly and leave no files. No new backup starts.
   void cancel() { stop_.request_stop(); }
-  /// Cancels, and waits for their end.
+  /// Cancels all backups and waits for them.
   void end();
 
  private:
@@ -36,7 +36,7 @@ class backups {
   const threads threads_;
   std::stop_source stop_;
   std::mutex mutex_;
-  std::vector<std::shared_future<void>> under_way_;  // and some that are over
+  std::vector<std::shared_future<void>> under_way_;  // may include finished backups
 };
 
 }  // namespace crema::actors

@@ -62,7 +62,7 @@ rejection not_replayable(std::uint64_t id, const std::string& why) {
   return rejection::conflict("Dead letter " + std::to_string(id) + " cannot be replayed: " + why);
 }
 
-// Answers an operator exactly once. If the node ends first, and drops what waited for a commit, the outcome is unknown.
+// Answers an operator exactly once. If the node stops before the commit, the outcome is unknown.
 class pending_operation {
  public:
   explicit pending_operation(node::done_handler done) : done_(std::move(done)) {}
@@ -101,11 +101,11 @@ storage::commit_fault commit_fault_of(const strike& s) {
 
 }  // namespace
 
-// Requests under way by their idempotency key: a second one with the same key waits for the first one's answer. So does another request
-// with the same key, before it is refused: that refusal depends on the first one.
+// Requests in flight, by idempotency key. A duplicate waits for the first request's response. A different request with the same key also
+// waits, because its rejection depends on that outcome.
 class node::keys_in_flight {
  public:
-  /// False: one with this key is under way, and `on_answer` waits for it.
+  /// Returns false if the key is in flight; `on_answer` is then queued.
   bool enter(const idempotency_key& key, answer_handler& on_answer) {
     const std::lock_guard lock(mutex_);
     const auto [at, first] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
@@ -117,13 +117,13 @@ class node::keys_in_flight {
     return false;
   }
 
-  /// False: one with this key is under way, and nothing was entered.
+  /// Returns false, without queuing, if the key is in flight.
   bool enter_alone(const idempotency_key& key) {
     const std::lock_guard lock(mutex_);
     return under_way_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
   }
 
-  /// Those that waited.
+  /// Returns the queued handlers.
   std::vector<answer_handler> leave(const idempotency_key& key) {
     const std::lock_guard lock(mutex_);
     const auto left = under_way_.extract(key.key);
@@ -202,15 +202,15 @@ void node::stop() {
   if (copier_) copier_->stop();
   backups_.end();
   answers_.close();
-  // The journal first writes what it has and releases it; then nobody can append, and the actors end.
+  // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
   shared_->closing = true;
-  if (!given_.by_hand) journal_->stop();  // by hand, what was not stepped did not happen
+  if (!given_.by_hand) journal_->stop();  // in virtual time, unwritten steps are discarded
   if (root_) caf::anon_send_exit(root_, caf::exit_reason::kill);
   root_ = nullptr;
   shared_->directory.clear();
   if (given_.by_hand) given_.by_hand(*actors_);
   await_all_actors(*actors_);
-  shared_->directory.clear();            // of actors that entered it in their last moment: no handle outlives the actor system
+  shared_->directory.clear();            // actors may have registered while terminating; no handle may outlive the actor system
   shared_->references->take_requests();  // they have handles, too
   actors_.reset();
   journal_->drop_queue();
@@ -221,7 +221,7 @@ bool node::runs() const noexcept { return started_ && !stopped_ && !journal_->fa
 
 bool node::ready() const noexcept {
   if (!runs() || !given_.store->has_room()) return false;
-  if (shared_->undos.stuck() > 0) return false;  // something stands that its caller was told does not
+  if (shared_->undos.stuck() > 0) return false;  // part of a rejected request is still in effect
   if (recovered_) return true;
   for (const auto& c : system().contexts) {
     const auto& status = shared_->contexts[c.index];
@@ -268,7 +268,7 @@ void node::ask(command_request r, answer_handler on_answer) {
 }
 
 // A replayed answer waits, too: the first attempt may have ended between its commit and the copying. A quarter of the time limit is left
-// for the way back.
+// for the response.
 answer_handler node::after_copying(answer_handler on_answer, milliseconds time_limit) {
   return [this, tell = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_answer a) {
     if (a.refused) return tell(std::move(a));
@@ -289,8 +289,8 @@ answer_handler node::after_copying(answer_handler on_answer, milliseconds time_l
   };
 }
 
-// A key finds or makes its aggregate. A number from outside may be any: a record under one that was never allocated would make the
-// numbering jump to it.
+// A key finds or creates its aggregate. An external number is untrusted: a record under an unallocated number would make the numbering jump
+// to it.
 bool node::has_aggregate(const storage::address& a) const {
   if (!a.key.empty()) return true;
   const auto& context = system().contexts[a.context];
@@ -299,7 +299,7 @@ bool node::has_aggregate(const storage::address& a) const {
   return context.resource && (is_in(context.resource->id) || (context.archived && is_in(storage::archive_of(context.id))));
 }
 
-// One record, which is no aggregate's step, puts the message or its dead letter.
+// Stores the message or its dead letter in a record that belongs to no aggregate.
 void node::store_fact(command_request request, answer_handler on_answer) {
   const auto pending = std::make_shared<pending_operation>([tell = std::move(on_answer)](std::optional<rejection> why) {
     tell({std::move(why), {}, false});
@@ -337,7 +337,7 @@ void node::store_fact(command_request request, answer_handler on_answer) {
                  {{"reason", written->dead_lettered->error}, {"id", std::to_string(written->sequence)}});
 }
 
-// An answer that cannot be read is not taken for none: the request may have been carried out.
+// An unreadable stored response is not treated as absent: the request may have been executed.
 std::optional<command_answer> node::answered_before(const idempotency_key& key) const try {
   const auto now = given_.store->read();
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
@@ -386,7 +386,7 @@ void node::take_in(message_batch messages, std::function<void(const batch_receip
   const auto running = answers_.enter();
   if (!running) return;
   if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
-  if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: they wait in their shard
+  if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
   send_to(shared_->directory.arrivals.get(), arriving{std::move(messages), std::move(done)});
 }
 
@@ -504,7 +504,7 @@ void node::resume_calls(std::optional<std::uint16_t> service, done_handler done)
 void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done) {
   std::optional<storage::dead_letter> letter;
   {
-    const auto now = given_.store->read();  // the bytes die with it
+    const auto now = given_.store->read();  // owns the bytes read below
     if (const auto bytes = now->get(storage::table::deadletters, storage::number_key(id)))
       letter = storage::decode_dead_letter(*bytes, shared_->types);
   }
@@ -528,12 +528,12 @@ void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done)
     remove_letter(id, *letter, replay, std::move(resolved));
 }
 
-// Dropped, or sent again by the record that takes it away.
+// With `replay`, the record that removes the dead letter also resends its message.
 void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done) {
   const auto r = std::make_shared<storage::journal_record>();
   r->at = given_.time->wall();
   r->subject = letter.message.to;
-  // As its dispatcher's records: a call is in no partition. It is known again by the id that it had.
+  // As in the dispatcher's records, a call belongs to no partition. It keeps its original id.
   const bool is_call = letter.message.ref.where.partition == storage::call_partition;
   r->partition = is_call ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);
@@ -553,8 +553,8 @@ void node::remove_letter(std::uint64_t id, const storage::dead_letter& letter, b
   for (const auto& m : written->messages) shared_->dispatcher.dispatch(m);
 }
 
-// As its caller sent it, under its key: the same request, sent meanwhile, waits for this answer, and the record that answers it takes the
-// letter away.
+// Replays the request under its original idempotency key, so a concurrent retry waits for this response. The request's record removes the
+// dead letter.
 void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done) {
   const auto key = *letter.idempotency;
   if (!keys_->enter_alone(key)) return done(not_replayable(id, "a request with its Idempotency-Key is being handled."));
@@ -580,7 +580,7 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
   submit(std::move(d), command_request().time_limit, std::move(answer_all));
 }
 
-// Where they reach what is no actor: the disk, the clock, the process.
+// Connects the faults whose targets are not actors: the disk, the clock and the process.
 void node::prepare_faults() {
   std::array<telemetry::counter, fault_kind_count> counters;
   for (std::size_t k = 0; k < fault_kind_count; ++k)

@@ -1,8 +1,8 @@
-// One node: a system's actors on a store, behind the front-door port. Start here to see how the parts come together.
+// One node: a system's actors on a store, behind the system facade. Start here to see how the parts come together.
 //
-// start() recovers and returns; ready() turns true when half-finished chains are undone and every context takes requests,
-// except those that an operator has stopped.
-// stop() lets nothing more in, writes what is queued and ends all actors. Used by app/commands/served_system.cpp and by tests.
+// start() recovers and returns; ready() turns true when half-finished chains are undone and every context takes requests, except those that
+// an operator has stopped. stop() rejects new requests, commits the queue and terminates all actors. Used by app/commands/served_system.cpp
+// and by tests.
 #pragma once
 
 #include <atomic>
@@ -41,7 +41,7 @@ class journal;
 struct services;
 class view_copier;
 
-/// What a node is made of; all of it outlives the node.
+/// All dependencies must outlive the node.
 struct node_dependencies {
   const system_declaration* system = nullptr;
   storage::store* store = nullptr;
@@ -51,16 +51,15 @@ struct node_dependencies {
   std::shared_ptr<notification_sink> sink;
   std::shared_ptr<service_transport> transport{};  ///< null: calls to external services wait
   std::shared_ptr<view_copy> copy;                 ///< of the views, in another database; null: there is none
-  /// Told once, from any thread, when the node cannot go on (a failed write, the root's restart intensity).
+  /// Called once, from any thread, when the node cannot continue (a failed write, the root's restart intensity).
   std::function<void(const std::string& why)> on_failure;
-  /// Where another node may have taken over without this one knowing: returns once none has, or throws storage_error. Set: no answer leaves
-  /// before a commit or this.
+  /// In a cluster: blocks until leadership is confirmed, or throws storage_error. If set, every response waits for a commit or this check.
   std::function<void()> confirm_lead;
-  // Of one shard among several
+  // Only with several shards
   read_elsewhere read;
-  std::function<void(const message_batch&)> send_to_shard;  ///< to its leader; what is lost is sent again
+  std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
   const storage::homes* homes = nullptr;
-  /// Where faults are enabled: tells `store` what to ask before a commit ({}: nothing), and kills this process.
+  /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
   std::function<void(storage::commit_adviser)> advise_store;
   std::function<void()> kill_process;
   /// Set: virtual time. Actors and journal have no threads of their own; this runs every actor that can run.
@@ -77,14 +76,14 @@ class node final : public shard_door {
   /// Checks the format, recovers, starts the actors. Throws storage::storage_error.
   void start();
   void stop();
-  /// Backups under way end soon, refused, and leave nothing: before a stop waits for what is under way.
+  /// Running backups fail promptly and leave no files. Call it before a shutdown waits for requests in flight.
   void cancel_backups() { backups_.cancel(); }
-  /// Of one shard among several: takes up the offsets before this one, with a record that says nothing. A reader that merges the events of
-  /// all shards waits for this one until then.
+  /// With several shards: advances to this offset with an empty record. Until then, readers of the merged event stream wait for this shard.
   void skip_to(std::uint64_t next_offset);
-  /// Messages of another shard. `done` as `arriving` has it, in actors/messaging/arrivals.hpp; it is not called for a reference_message.
+  /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is not called for a
+  /// reference_message.
   void take_in(message_batch messages, std::function<void(const batch_receipt&)> done);
-  /// Of what this shard has sent.
+  /// Receives the receipt for a batch that this shard sent.
   void take_receipt(const batch_receipt& r);
 
   const system_declaration& system() const noexcept override { return *given_.system; }
@@ -146,20 +145,20 @@ class node final : public shard_door {
   runtime_settings settings_;  // does not change after start()
   const stored_queries queries_;
   mutable fault_board faults_;
-  std::unique_ptr<clock> jumping_;          // stands in for the given clock where faults are enabled
-  std::unique_ptr<guarded_clock> guarded_;  // stands in front of both
+  std::unique_ptr<clock> jumping_;          // replaces the given clock if fault injection is enabled
+  std::unique_ptr<guarded_clock> guarded_;  // wraps either clock
   std::unique_ptr<journal> journal_;
   caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
   caf::actor root_;
-  process::gate answers_;  // of other shards and services: they wake aggregates, for whose end nobody waits
+  process::gate answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
   backups backups_;
-  std::unique_ptr<view_copier> copier_;       // where views are copied
+  std::unique_ptr<view_copier> copier_;       // set if views are copied
   std::set<std::uint64_t> letters_resolved_;  // in this run: a letter that two operators resolve at the same moment is resolved once
   std::mutex letters_mutex_;
   int metrics_refresh_ = 0;

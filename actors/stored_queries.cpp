@@ -39,12 +39,12 @@ result<page> stored_queries::find(collection_ref from, const finder_declaration&
   });
 }
 
-// Where it took too long, the next page begins where this one did. A trail may have passed events that are not given now, so it goes.
+// If the read expires, the next page starts at the same offset. The trail is dropped, since it may be past events that were not returned.
 event_page stored_queries::events(const event_query& wanted) const try {
   return query([&](const auto& now) { return storage::read_events(now, types_, wanted); });
 } catch (const query_refused&) { return {{}, wanted.from, false, false, nullptr}; }
 
-// From the same place as the events themselves: a reader that has seen one is behind it.
+// Read from the same source as the events, so it is beyond every event that a reader has seen.
 std::uint64_t stored_queries::next_offset() const {
   return query([](const auto& now) { return storage::next_sequence(now); });
 }

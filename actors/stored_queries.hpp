@@ -12,8 +12,8 @@
 
 namespace crema::actors {
 
-/// The queries of the front door. Each sees the state as one commit left it, and throws query_refused where that took too long.
-/// A view or a finder that is being built is refused.
+/// The queries of the system facade. Each reads one committed snapshot, and throws query_refused if it takes too long. Queries of a view or
+/// finder that is being built are rejected.
 class stored_queries {
  public:
   /// `sort_rows_max`: sorting that would look at more rows is refused.
@@ -29,7 +29,7 @@ class stored_queries {
   const storage::store& store() const noexcept { return store_; }
   const storage::derived_catalog& derived() const noexcept { return derived_; }
 
-  /// What `read` makes of the state as one commit left it.
+  /// Runs `read` on one committed snapshot.
   template <class Read>
   auto query(Read read) const {
     try {

@@ -16,7 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::size_t records_per_commit = 5000;
-constexpr milliseconds copy_every{100};  // what came in between goes in one transaction
+constexpr milliseconds copy_every{100};  // the changes of one interval share a transaction
 constexpr milliseconds first_pause{500}, longest_pause{30'000};
 
 std::vector<const view_declaration*> all_views(const system_declaration& system) {
@@ -94,7 +94,7 @@ void view_copier::run(const std::stop_token& stop) {
   }
 }
 
-// Until the end; throws where the database or a view fails.
+// Runs until stopped. Throws if the database or a view fails.
 void view_copier::follow(const std::stop_token& stop) {
   resume(to_.open(history_, stop));
   connected_ = true;
@@ -106,7 +106,7 @@ void view_copier::follow(const std::stop_token& stop) {
   }
 }
 
-// The journal may have gone back since: an older copy of the data was put in place, or a cluster recovered without its last answers.
+// The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
   records_ = storage::shown_records(all_views(system_));
   last_ = {};
@@ -127,11 +127,11 @@ void view_copier::resume(std::string_view checkpoint) {
   position_ = std::max<std::uint64_t>(records_.position(), 1);  // where an empty journal ends
 }
 
-// True: there is more.
+// Returns true if more records remain.
 bool view_copier::copy_some() {
   std::vector<std::shared_ptr<const storage::journal_record>> some;
   {
-    // Not for as long as the database takes: a long read would end.
+    // Do not hold the snapshot while waiting for the database: it could expire.
     const auto now = from_.read();
     storage::journal_reader log(*now, records_.position());
     while (some.size() < records_per_commit) {

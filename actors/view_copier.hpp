@@ -1,5 +1,5 @@
-// Keeps the copy of views and events in another database up with the journal, on a thread of its own: no order waits for that database.
-// What the database lacks is read from the journal, so it may be away for as long as it likes.
+// Keeps the copy of views and events in an external database current. It has its own thread, so no request waits for that database. It
+// catches up from the journal after an outage of any length.
 #pragma once
 
 #include <atomic>
@@ -21,13 +21,13 @@ namespace crema::actors {
 
 class view_copier {
  public:
-  /// All of it outlives the copier, but `history`.
+  /// All arguments except `history` must outlive the copier.
   view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
               telemetry::metrics& metrics);
   ~view_copier() { stop(); }
   void stop();
 
-  /// Whether the database takes rows, and how many events it lacks. What it says is in the log. Any thread, also after stop().
+  /// The database's status, and its lag in events. Its error messages are in the log. Thread-safe, and valid after stop().
   nlohmann::json health() const;
 
  private:
@@ -51,7 +51,7 @@ class view_copier {
   storage::shown_records records_;
   place last_;
   std::set<std::uint64_t> left_out_;  ///< records on which a view throws
-  bool caught_up_ = false;            ///< and the copy was told so
+  bool caught_up_ = false;            ///< as last reported to the copy
   std::string failure_;               ///< the last one that was logged; empty: it works
 
   std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet

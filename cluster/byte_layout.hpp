@@ -1,11 +1,11 @@
-// Messages and rows as bytes. One function says how a type is laid out, and both writes and reads it:
+// Serializes messages and rows. One function defines a type's layout for both encoding and decoding:
 //
 //   void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
 //
-// io(…) goes by the type, so the types of a frozen layout are frozen too. A bool or an enum of one byte is that byte; any other number is
-// a varint; a text is bytes; a list is a varint count and its elements; anything else is its own layout().
+// io(…) dispatches on the type, so the types of a frozen layout are frozen too. A bool or an enum of one byte is that byte; any other
+// number is a varint; a text is bytes; a list is a varint count and its elements; anything else is its own layout().
 //
-// The bytes come from a peer or a disk: decoding throws decode_error. It leaves alone what a later version adds at the end. Pure.
+// The bytes come from a peer or a disk: decoding throws decode_error. It ignores trailing fields from later versions. Pure.
 #pragma once
 
 #include <concepts>
@@ -36,7 +36,7 @@ struct encoder {
   void rest(std::string_view bytes) { out.append(bytes); }
   /// False: an earlier version wrote this, and ended here.
   bool has_more() const { return true; }
-  /// What is read has to satisfy this.
+  /// A condition that decoded data must satisfy.
   void require(bool /*holds*/, const char* /*error*/) const {}
 
   template <class T>
@@ -85,7 +85,7 @@ struct decoder {
   }
 };
 
-/// The parts, one behind the other.
+/// Encodes the parts in order.
 template <class... Parts>
 std::string encode(const Parts&... parts) {
   std::string out;

@@ -1,16 +1,16 @@
-// What the replicas of a shard agree on: one log, led by one of them in each term. Raft (raft-rs) behind one port. Start here.
+// Consensus on a shard's log: a port over Raft (raft-rs). Start here.
 //
-// It is a state machine without a disk, links, clock, threads or chance. Its owner tells it what happens (tick, step, propose) and then
-// does what follows (take_work):
+// A state machine without disk, network, clock, threads or randomness. Its owner supplies inputs (tick, step, propose) and then executes
+// the resulting work (take_work):
 //
 //   work.cast, .install, .append ──▶ log, one sync ──▶ persisted(number), and then .send_when_durable
-//   work.send                    ──▶ links, at once
-//   work.committed               ──▶ state, in this order; nobody ever takes them back
+//   work.send                    ──▶ peers, at once
+//   work.committed               ──▶ state, in this order; never rolled back
 //
-// Works are made durable in their order; the next ones may be taken while a sync is under way.
+// Work items must become durable in order. Further items may be taken while a sync is in progress.
 //
-// A replica's name (replica_id) belongs to what is on its disk. One that has lost its disk votes for what it no longer remembers, so it
-// comes back under a new name, as a new member.
+// A replica_id is tied to the replica's disk. A replica that has lost its disk has forgotten its votes, so it must rejoin as a new member
+// with a new id.
 //
 // Threads: one at a time.
 #pragma once
@@ -32,14 +32,14 @@ using replica_id = std::uint64_t;  ///< random; 0: nobody
 /// Voters decide; learners only follow, until they have caught up.
 struct members {
   std::vector<replica_id> voters = {}, learners = {};
-  /// While one set of voters takes over from another, both must agree. The rest is what becomes of them then.
+  /// Joint consensus: during a change, both the old and the new voters must agree. The other fields describe the result of the change.
   std::vector<replica_id> voters_outgoing = {}, learners_next = {};
   bool auto_leave = false;
 
   friend bool operator==(const members&, const members&) = default;
 };
 inline bool has(const std::vector<replica_id>& some, replica_id id) { return std::find(some.begin(), some.end(), id) != some.end(); }
-/// Also one that is about to leave.
+/// Includes outgoing members.
 inline bool is_member(const members& who, replica_id id) {
   return has(who.voters, id) || has(who.learners, id) || has(who.voters_outgoing, id) || has(who.learners_next, id);
 }
@@ -53,20 +53,20 @@ struct entry {
   std::optional<members> changed_to = {};  ///< by a committed one of the members' kind
 };
 
-/// For whom this replica voted in the latest term that it knows.
+/// This replica's vote in the latest term that it knows.
 struct ballot {
   std::uint64_t term = 0;
   replica_id vote = 0;
-  std::uint64_t committed = 0;  ///< the log was, up to this index at least
+  std::uint64_t committed = 0;  ///< a lower bound of the commit index
 };
 
-/// A state: what all entries up to `index` made.
+/// Identifies the state after applying all entries up to `index`.
 struct state_mark {
   std::uint64_t index = 0, term = 0;  ///< of the last one
   members who;
 };
 
-/// `payload` tells the receiver how to get that state; what is in it is the owners' business.
+/// `payload` tells the receiver how to get the state. It is opaque to consensus.
 struct snapshot_offer {
   state_mark of;
   std::string payload;
@@ -74,18 +74,18 @@ struct snapshot_offer {
 
 struct message {
   replica_id to = 0;
-  std::uint64_t snapshot = 0;  ///< it offers the one of this index, and its fate is reported (report_snapshot); 0: it offers none
+  std::uint64_t snapshot = 0;  ///< index of the offered snapshot, which needs report_snapshot(); 0: none
   std::string payload;
 };
 
 struct read_state {
-  std::uint64_t read = 0;   ///< as it was asked for
-  std::uint64_t index = 0;  ///< a state with the entries up to here has all that was acknowledged before the read was asked for
+  std::uint64_t read = 0;   ///< the number passed to read_index()
+  std::uint64_t index = 0;  ///< the read is linearizable once this index is applied
 };
 
 struct work {
   std::uint64_t number = 0;               ///< for persisted(); 0: nothing waits for the disk
-  std::optional<ballot> cast;             ///< never later on the disk than `append`
+  std::optional<ballot> cast;             ///< must be durable no later than `append`
   std::optional<snapshot_offer> install;  ///< replaces the state and the whole log
   std::vector<entry> append;              ///< replace what the log has from the first of them on
   std::vector<message> send, send_when_durable;
@@ -106,7 +106,7 @@ struct consensus_status {
 
 struct consensus_options {
   replica_id id = 0;
-  std::uint64_t seed = 0;  ///< random: when it stands for election follows from it
+  std::uint64_t seed = 0;  ///< randomizes the election timeout
   /// A follower that has heard of no leader for this long, or up to twice as long, stands for election; a leader that has not heard of a
   /// majority for this long steps down.
   std::uint32_t election_ticks = 10;
@@ -117,8 +117,8 @@ struct consensus_options {
 /// What is on the disk when a replica starts.
 struct stored_replica {
   ballot last_ballot;
-  /// Of a new shard: index 1, term 1 and its first voters, on all of them. Entry 1 is nowhere, so a replica that joins later is sent a
-  /// state, and learns the members. Of a replica that is to join: nothing.
+  /// For a new shard: index 1, term 1 and the initial voters, on every replica. No log has entry 1, so a replica that joins later receives
+  /// a snapshot, and with it the members. Empty for a joining replica.
   state_mark state;
   std::vector<entry> entries;  ///< behind the state
 };
@@ -126,7 +126,7 @@ struct stored_replica {
 enum class heard : std::uint8_t {
   taken,
   of_no_use,      ///< old, not for this replica, or not understood
-  contradiction,  ///< the log has lost what was synced, or was written by somebody else: this replica has to go, and come back as a new one
+  contradiction,  ///< the log has lost synced entries, or had another writer: this replica must rejoin as a new one
 };
 
 class consensus {
@@ -134,30 +134,30 @@ class consensus {
   consensus(const consensus_options& options, const stored_replica& stored);
 
   void tick();
-  /// Yes: others should lead. It stands for election only where nobody else has done so for some time-outs: it may have what they lack.
+  /// If true, prefers other leaders. This replica still campaigns after several timeouts without a candidate: it may have the longest log.
   void give_way(bool yes);
   heard step(std::string_view message);
 
-  /// What there is to do; nothing: wait. Ask again after each call.
+  /// Returns the pending work, if any. Call it again after each input.
   std::optional<work> take_work();
   /// The work of this number is durable, and all before it.
   void persisted(std::uint64_t number);
 
   /// The index that the entry will have if it is committed in the present term. Nothing: this replica does not lead, or is handing over.
   std::optional<std::uint64_t> propose(std::string_view payload);
-  /// Asks for these members, in one step. False: not now (it does not lead, or another change is under way), or they are there.
+  /// Proposes this membership as one change. Returns false if this is not the leader, another change is pending, or nothing would change.
   [[nodiscard]] bool change_members(const std::vector<replica_id>& voters, const std::vector<replica_id>& learners);
-  /// Asks, of a leader or a follower, from which index on a state may be read. A read_state answers, or nothing where a message was lost or
-  /// the leader changed: then ask again, under the same number where any answer will do. False: no leader can tell.
+  /// Starts a ReadIndex request, on a leader or follower. The result is a read_state. None arrives if a message is lost or the leader
+  /// changes; then retry, with the same number if either reply will do. Returns false if no leader can answer.
   [[nodiscard]] bool read_index(std::uint64_t read);
   /// Stands for election now. The only voter leads at once.
   void campaign();
-  /// Hands the lead over; without one, nothing happens.
+  /// Transfers leadership. Does nothing unless this replica is the leader.
   void transfer_to(replica_id next);
 
-  /// Granting work.wanted_entries: as many as are at hand, from that index on. None: the log does not go back that far.
+  /// Answers work.wanted_entries with the available entries from that index. Empty if the log does not go back that far.
   void supply(const std::vector<entry>& entries);
-  /// Granting work.wanted_snapshot, for one receiver.
+  /// Answers work.wanted_snapshot, for one receiver.
   void supply(const snapshot_offer& snapshot);
   void report_unreachable(replica_id to);
   void report_snapshot(replica_id to, bool arrived);

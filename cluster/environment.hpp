@@ -1,5 +1,5 @@
-// The threads, the clock, the chance and the sockets of a cluster's node. All code that steers a cluster gets them from here, so the
-// simulation runs that code unchanged (ADR 104). There are two: member/system_environment.cpp, and testkit/sim/cluster/process.cpp.
+// A cluster node's threads, clock, randomness and sockets. All cluster control code gets them from here, so the simulation runs that code
+// unchanged (ADR 104). Implementations: member/system_environment.cpp, and testkit/sim/cluster/process.cpp.
 #pragma once
 
 #include <chrono>

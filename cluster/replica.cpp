@@ -42,7 +42,7 @@ bool was_never_let_in(const storage::snapshot& now) {
   return row && decode<replica_row>(*row).cluster == 0;
 }
 
-// The shard's entries behind a state, as the log has them at last.
+// The shard's log entries after a state, with replacements applied.
 struct stored_entries {
   const std::uint64_t state_index, state_number;
   ballot last_ballot = {};
@@ -163,7 +163,7 @@ replica::replica(replica_parts parts) : parts_(std::move(parts)) {
   applied_ = place_.index;
   last_ = std::max(found.last, applied_);
   last_ballot_ = found.last_ballot;
-  if (!found.belongs) note(last_ballot_, applied_ + 1);  // the end came between a new state and the log's word of it
+  if (!found.belongs) note(last_ballot_, applied_ + 1);  // a crash came between installing a state and logging it
   store_ = storage::make_replica_store(std::move(state), place_, log_, parts_.storage, *parts_.order);
   if (parts_.only_member) {
     row_.who = {{identity_.id}, {}, {}, {}};
@@ -210,8 +210,8 @@ void replica::advance() {
   end_proposals();
 }
 
-// What is sent at once is on its way while this node syncs. It may tell of commits, so they are applied first: else a read at a follower
-// could see what a later one at the leader, under its lease, does not.
+// Immediate messages travel while this node syncs. They may announce commits, so those are applied first. Otherwise a follower read could
+// see a change that a later lease read on the leader does not.
 void replica::begin(work w) {
   if (w.cast) last_ballot_ = *w.cast;
   if (w.install) install(*w.install);
@@ -251,13 +251,12 @@ void replica::apply(const entry& e) {
   store_->apply(e.index, changes);
   applied_ = e.index;
   parts_.on_applied(e.payload);
-  // Where another leader's entry has the place, this one is nowhere.
+  // If another leader's entry has this index, the proposal was not committed.
   if (auto mine = proposals_.extract(e.index); !mine.empty())
     mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::refused);
 }
 
-// The new state is in its place before the log speaks of it: whenever this ends, one of the two states is there with all that belongs to
-// it.
+// The new state is installed before the log refers to it. So after a crash at any point, one of the two states is complete.
 void replica::install(const snapshot_offer& offer) {
   const replica_identity identity{identity_.id, identity_.state + 1};
   std::uint64_t cluster = 0;
@@ -312,12 +311,12 @@ bool replica::log_goes_on_from(std::uint64_t index) const {
 
 void replica::copy_state(std::uint64_t least) {
   if (copy_) return;
-  // The last one will do, also for a follower that got a part of it, while its members are the present ones and the log has what follows.
+  // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool will_do = offered_ && offered_->index >= least && offered_->who == row_.who && log_goes_on_from(offered_->index + 1);
   if (will_do) return consensus_->supply({*offered_, {}});
   offered_.reset();
   copy_ = std::make_unique<state_copy>();
-  // Else, under load, the log would not reach back to the copy once that has arrived. Beyond its own size another copy is the shorter way.
+  // Otherwise, under load, the log would be trimmed past the copy before it arrives. Beyond the copy's size, a new copy is cheaper.
   log_->keep_behind(the_shard, applied_, fs::file_size(parts_.directory / storage::data_file_name));
   const auto work = [this, &copy = *copy_](const std::stop_token& stop) {
     try {

@@ -1,12 +1,12 @@
-// A shard's copy on a node: what consensus decides, done to a log and a state on the disk.
+// A shard's replica on one node: applies the decisions of consensus to the log and state on disk.
 //
 //   entries ──▶ log, one sync ──▶ acknowledged ──▶ committed by a majority ──▶ state
 //
-// The log has what a majority may not agree to yet; the state has only what is committed, and follows without a word of the domain: an
-// entry is a commit's write set. A replica that is so far behind that no log reaches back to it gets a copy of the state.
+// The log may have uncommitted entries; the state has only committed ones. Each entry is a write set, so applying it needs no domain logic.
+// A replica that is too far behind for any log receives a copy of the state.
 //
-// Its owner calls it: tick() in even steps, receive() for what links bring, advance() after each of these. A storage_error means that
-// what is on the disk is not known: end the replica and open it again.
+// The owner calls tick() at regular intervals, receive() for peer messages, and advance() after each. After a storage_error, the disk
+// contents are unknown: destroy the replica and reopen it.
 //
 // Threads: one at a time.
 #pragma once
@@ -30,9 +30,9 @@
 
 namespace crema::cluster {
 
-// What a replica keeps about itself, beside the shard's data. FROZEN: docs/formats/log.md.
+// A replica's metadata, stored with the shard's data. FROZEN: docs/formats/log.md.
 
-/// In the state: written with the entry that changed it, so it is as old as the state.
+/// Stored in the state, together with the entry that changed it.
 struct replica_row {
   std::uint64_t term = 0;  ///< of the last entry
   members who;
@@ -45,7 +45,7 @@ void layout(auto& io, is<replica_row> auto& row) {
   io.fixed64(row.cluster);
 }
 
-/// In the state, and none of what replicas have in common.
+/// Stored in the state, but not replicated.
 struct replica_identity {
   replica_id id = 0;
   std::uint64_t state = 0;  ///< counts the states that this replica has had: 1, 2, 3 …
@@ -68,14 +68,14 @@ void layout(auto& io, is<replica_note> auto& note) {
 
 struct outgoing {
   message what;
-  /// Where it offers a state: a directory with a copy, to be brought to the receiver before the message. It stays until the next copy.
+  /// For a snapshot offer: the directory with the copy, which must reach the receiver before the message. Valid until the next copy.
   std::filesystem::path state;
 };
 
 enum class proposal_result : std::uint8_t {
   committed,
-  refused,  ///< this replica does not lead: it never will be
-  unknown,  ///< it led no longer before a majority answered: it may be committed, or not
+  refused,  ///< not the leader: the entry will never be committed
+  unknown,  ///< leadership was lost before a majority answered: it may or may not be committed
 };
 
 struct replica_parts {
@@ -92,22 +92,22 @@ struct replica_parts {
   std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
   /// The entry of this index is committed, and readers of the state are about to see it.
   std::function<void(std::uint64_t index)> on_applying = [](std::uint64_t) {};
-  /// The state has these changes, and none behind them.
+  /// Called when the state has these changes and no later ones.
   std::function<void(std::string_view changes)> on_applied = [](std::string_view) {};
 };
 
-/// Makes what is in the directory a replica's: nothing, a replica that waits to be let in, or the data of a node that stood alone and was
-/// closed. `who` is empty for one that is to join; else all first members are made with the same. `first_changes`: a write set that its
-/// state begins with. Throws storage_error.
+/// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or the cleanly closed data of a standalone
+/// node. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write set.
+/// Throws storage_error.
 void make_replica(const replica_parts& parts, const members& who, std::string_view first_changes = {});
 
-/// For a cluster that has lost a majority of its nodes for good: makes this replica the only member, with all that is in its log. What the
-/// others had acknowledged without it is lost, and they cannot come back: it is another cluster from now on. `first` makes that
-/// cluster's first commit. Throws storage_error.
+/// Recovers from the permanent loss of a majority: makes this replica, with its whole log, the only member of a new cluster. Changes
+/// acknowledged without it are lost, and the other replicas cannot rejoin. `first` writes the new cluster's first commit. Throws
+/// storage_error.
 void make_only_member(replica_parts parts, const std::function<void(storage::transaction&)>& first);
 
-/// What is in the directory of a replica that does not run, to be read only: all of its log, though others may not have agreed to the last
-/// entries. nullptr: it has no replica. Throws storage_error as the replica would.
+/// Opens a stopped replica read-only, with its whole log, whose last entries may be uncommitted. Returns nullptr if the directory has no
+/// replica. Throws storage_error as the replica would.
 std::unique_ptr<storage::store> read_replica(const replica_parts& parts);
 
 class replica {
@@ -123,27 +123,27 @@ class replica {
     consensus_->give_way(!store_->has_room());
     consensus_->tick();
   }
-  /// `state`: the directory with the copy that the message offers, durable, and `snapshot` as the message had it. Where another copy has
-  /// taken its place, the message is dropped, and its sender offers one again. Throws storage_error (corrupt) where this replica has lost
-  /// what it had: it must not go on, but be removed, and come back as a new one.
+  /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
+  /// replaced it, the message is dropped and the sender offers again. Throws storage_error (corrupt) if this replica has lost data; it must
+  /// then be removed, and rejoin as a new one.
   void receive(std::string_view message, const std::filesystem::path& state = {}, std::uint64_t snapshot = 0);
-  /// Until nothing is left to do. Throws storage_error.
+  /// Runs all pending work. Throws storage_error.
   void advance();
 
-  /// `done` is called by advance(), or at once where it is refused. `decided_in`: the term in which the asking node came to lead; what it
-  /// knows may be old in any later one, so it is refused there. 0: it does not matter.
+  /// `done` is called by advance(), or at once on refusal. `decided_in`: the term in which the proposer became leader. A later term refuses
+  /// the proposal, since it may be based on stale state. 0 disables this check.
   void propose(std::string_view changes, std::function<void(proposal_result)> done, std::uint64_t decided_in = 0);
 
   /// For everything that needs neither log nor state.
   consensus& agreement() noexcept { return *consensus_; }
   const consensus& agreement() const noexcept { return *consensus_; }
   replica_id id() const noexcept { return identity_.id; }
-  const members& who() const noexcept { return row_.who; }  ///< as far as the state has come
+  const members& who() const noexcept { return row_.who; }  ///< as of the applied index
   std::uint64_t applied() const noexcept { return applied_; }
-  std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< its id; 0: this replica has not been let in yet
+  std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< its id; 0: this replica has not joined yet
   /// This replica leads, and its state has everything that was acknowledged before its term.
   bool is_ready_to_lead() const;
-  /// Its reference dies with advance() of a replica that does not lead.
+  /// On a replica that is not the leader, advance() invalidates the reference.
   storage::store& state() noexcept { return *store_; }
   const storage::store& state() const noexcept { return *store_; }
 
@@ -157,7 +157,7 @@ class replica {
     std::vector<message> messages;
   };
 
-  /// For a follower, on its way.
+  /// A snapshot in progress for a follower.
   struct state_copy {
     std::optional<state_mark> made;
     std::atomic<bool> over{false};

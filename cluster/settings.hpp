@@ -1,4 +1,4 @@
-// What a node is told of its cluster, and of its links to other nodes.
+// The settings of a node's cluster and peer connections.
 #pragma once
 
 #include <chrono>
@@ -13,18 +13,18 @@ struct link_settings {
   std::string listen = "127.0.0.1:7000";  ///< a numeric address and a port; port 0: any that is free
   std::string advertise;                  ///< where other nodes reach this one, by name or number; empty: at `listen`
   bool tls = true;                        ///< false: in plain text, to and from anything that reaches the port
-  /// PEM. The authority is the cluster's own: a node that has a certificate of it belongs to the cluster.
+  /// PEM files. The CA must be exclusive to the cluster: any node with a certificate from it belongs to the cluster.
   std::filesystem::path certificate_file, key_file, authority_file;
-  std::chrono::milliseconds silence_max{2000};  ///< a node that has not answered for this long is taken for gone
+  std::chrono::milliseconds silence_max{2000};  ///< a peer that is silent this long counts as down
   std::uint64_t file_bytes_per_s = 64U << 20U;  ///< of all files that are being sent, together
 };
 
 struct node_settings {
-  std::string node;                                  ///< its name; empty: it stands alone
+  std::string node;                                  ///< its name; empty: standalone
   std::string name = "crema";                        ///< of the cluster
-  std::uint32_t shards = 1;                          ///< in which its data are; said when it begins
+  std::uint32_t shards = 1;                          ///< fixed at bootstrap
   std::uint32_t replicas = 0;                        ///< of each shard; 0: each node has one
-  std::vector<std::string> join;                     ///< addresses of other nodes' links
+  std::vector<std::string> join;                     ///< peer addresses of other nodes
   std::chrono::milliseconds remove_after{0};         ///< a node that is not in `join` and is silent for so long; 0: never
   std::chrono::milliseconds query_time_limit{3000};  ///< of a question to a node that has a shard: for a fail-over, and the answer
   link_settings links;

@@ -9,7 +9,7 @@ namespace crema {
 
 namespace {
 
-// Numbers are allocated in sequence, so a group of neighbours comes to rest soon after its last order, also while new ones keep coming.
+// Numbers are allocated in sequence, so a group of adjacent numbers balances soon after its last order, even under continuous load.
 constexpr std::uint64_t numbers_in_a_group = 1024;
 constexpr std::size_t groups_max = 1024;
 
@@ -37,7 +37,7 @@ void fill_sample(const field_spec& f, void* object) {
     for (void* const record = f.reset(object); const auto& part : f.parts) fill_sample(part, record);
 }
 
-// Functions cannot be compared. What they return for a sample shows the sign, and which members they take.
+// Functions cannot be compared. Their result for a sample reveals the sign and the members that they read.
 std::string definition_of(const book_entry& e) {
   const auto sample = e.event->make();
   for (const auto& f : e.event->fields) fill_sample(f, sample.get());
@@ -79,7 +79,7 @@ void book_sums::add(book& b, std::uint64_t number, book_side side, std::uint64_t
   if (s.left == s.right) b.open.erase(found);
 }
 
-// While a group differs, it may have this number already, so the number goes on there.
+// An unbalanced group may already include this number, so the number is still counted in the group.
 bool book_sums::add_to_group(book& b, std::uint64_t number, std::uint64_t ahead, timestamp at) const {
   const bool full = b.open.size() >= open_max_;
   if (b.groups.empty()) {
@@ -127,7 +127,7 @@ std::uint64_t book_sums::fingerprint(std::size_t place) const {
   return sum;
 }
 
-// What the sums are of: a declaration that counts other events, on other sides or by other amounts has to begin anew.
+// Identifies the books' definitions. If their events, sides or amounts change, the sums must be recomputed.
 std::string book_sums::names() const {
   std::string all;
   for (const auto& b : declared_) {

@@ -1,10 +1,10 @@
-// Counts what events have left on both sides of each book. Of a book's numbers, only those are kept whose sides differ.
+// Maintains the sums of both sides of each book. Only unbalanced aggregate numbers are stored.
 //
-// Problem: while a context is stopped, every new order differs, and there may be millions. Solution: beyond `open_max` numbers of a book,
-// the others are counted in groups. A group has one sum, to which each number adds its difference times a factor of its own. So the sum
-// is zero once each of them balances, and an order that lacks its payment is never hidden by another that has two.
+// While a context is stopped, every new order is unbalanced, and there may be millions. Numbers beyond `open_max` per book are therefore
+// counted in groups. A group has one sum, to which each number adds its difference times a factor derived from the number. The sum is zero
+// once all numbers balance, and a missing payment is not hidden by another order's double payment.
 //
-// Belongs to one thread at a time. Memory: open_max numbers and 16 KiB of groups for each book.
+// Not thread-safe. Memory: open_max numbers and 16 KiB of groups for each book.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +30,8 @@ class book_sums {
   struct summary {
     std::int64_t left = 0, right = 0;           ///< of all numbers
     std::size_t open = 0;                       ///< numbers whose sides differ
-    std::size_t broken = 0;                     ///< … and have done so since before the time that was given
-    std::size_t groups = 0, groups_broken = 0;  ///< that differ, beside the numbers
+    std::size_t broken = 0;                     ///< of those, the ones unbalanced since before `broken_before`
+    std::size_t groups = 0, groups_broken = 0;  ///< the same counts for groups
     std::vector<difference> oldest;
 
     bool balanced() const noexcept { return open == 0 && groups == 0; }
@@ -42,19 +42,19 @@ class book_sums {
   /// An event of aggregate `number`, recorded at `at`.
   void count(const value& event, std::uint64_t number, timestamp at);
 
-  /// Of the book at this place in the declaration, with so many differences, the oldest first.
+  /// Summarizes the book at this index, with up to `listed_max` differences, oldest first.
   summary of(std::size_t place, timestamp broken_before = {}, std::size_t listed_max = 0) const;
-  /// The same for two that have counted the same events, whatever their limits; else different but for chance.
+  /// Equal for instances that counted the same events, regardless of their limits. Otherwise different, barring a collision.
   std::uint64_t fingerprint(std::size_t place) const;
 
-  /// What decode() reads again. Format: docs/formats/tables.md.
+  /// Format: docs/formats/tables.md.
   std::string encode() const;
-  /// False, and nothing has changed: the bytes are of other books than the declaration's. Throws decode_error.
+  /// Returns false and changes nothing if the bytes were written for other books. Throws decode_error.
   bool decode(std::string_view bytes);
 
  private:
   struct sides {
-    std::uint64_t left = 0, right = 0;  // without a sign: they may wrap around, and differ by the same all the same
+    std::uint64_t left = 0, right = 0;  // unsigned: wraparound preserves their difference
     std::int64_t since_ms = 0;
   };
   struct group {

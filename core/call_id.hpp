@@ -1,4 +1,4 @@
-// The name under which operators know a call that waits: "4711-1". It also tells the call's shard.
+// The id of a pending call, as shown to operators: "4711-1". It also encodes the call's shard.
 #pragma once
 
 #include <charconv>

@@ -100,7 +100,7 @@ payload read_payload(wire::reader& in, unsigned kind) {
   }
 }
 
-// The scalar as the field wants it, or decode_error: the bytes may have been written for another type.
+// Converts the payload to the field's type. Throws decode_error, since the bytes may have been written for another type.
 scalar fit(const field_spec& f, const payload& p) {
   if (p.kind == wire_varint) {
     if (f.kind == field_kind::integer && p.number >= f.member_min && p.number <= f.member_max) return p.number;
@@ -131,7 +131,7 @@ void decode_field(const field_spec& f, void* object, const payload& p) {
     f.set(object, fit(f, p));
 }
 
-// A field that is not declared is never skipped: whoever wrote it meant something by it.
+// An undeclared field is an error: skipping it would silently lose data.
 [[gnu::noinline]] void decode_former_field(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
                                            void* object, stored_id id, const payload& p) {
   for (const auto& f : fields)
@@ -147,7 +147,7 @@ void decode_field(const field_spec& f, void* object, const payload& p) {
     throw decode_error("'" + std::string(record) + "' has a field that this version does not declare");
 }
 
-// Fields mostly come in the order of the list, so the search for one begins behind the last.
+// Fields usually arrive in declaration order, so each search starts after the previous match.
 void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed, void* object,
                    std::string_view bytes) {
   auto next = fields.begin();
@@ -219,7 +219,7 @@ void writer::bytes(std::string_view piece) {
   begin_ = std::move(larger);
 }
 
-// One byte was left for it, which is mostly enough.
+// One byte was reserved for the length, which is usually enough.
 void writer::put_length_before(std::size_t first) {
   const auto length = size() - first;
   if (length >= 0x80) {

@@ -20,10 +20,10 @@ struct decode_error : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// Little pieces of the format, for the envelopes around records.
+/// Encoding primitives, for the envelopes around records.
 namespace wire {
 
-/// Small numbers of either sign as small ones: 0, -1, 1, -2 … become 0, 1, 2, 3 …
+/// ZigZag encoding: 0, -1, 1, -2 … become 0, 1, 2, 3 …
 constexpr std::uint64_t zigzag(std::int64_t v) noexcept {
   return (static_cast<std::uint64_t>(v) << 1U) ^ static_cast<std::uint64_t>(v >> 63);
 }
@@ -33,7 +33,7 @@ constexpr std::int64_t unzigzag(std::uint64_t v) noexcept {
 
 /// The longest varint has 64 bits in groups of seven.
 inline constexpr std::size_t varint_bytes_max = 10;
-/// Returns where it ends.
+/// Returns the end of the written bytes.
 [[gnu::always_inline]] inline char* write_varint(char* to, std::uint64_t v) noexcept {
   // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not see that writer::reserve() makes room
   for (; v >= 0x80; v >>= 7U) *to++ = static_cast<char>(v | 0x80U);
@@ -51,8 +51,7 @@ inline void put_varint(std::string& out, std::uint64_t v) {
 void put_fixed64(std::string& out, std::uint64_t v);  // little endian
 void put_bytes(std::string& out, std::string_view bytes);
 
-/// The same pieces into a buffer of its own, for what every order writes: a std::string takes a call for each. Its bytes stay where they
-/// are when it is moved.
+/// An output buffer for the hot path, where std::string would cost a call per append. Moving a writer does not move its bytes.
 class writer {
  public:
   writer() = default;
@@ -64,13 +63,13 @@ class writer {
     return *this;
   }
 
-  /// Room for so many more. Returns where they begin.
+  /// Ensures capacity for `count` more bytes, and returns the write position.
   [[gnu::always_inline]] char* reserve(std::size_t count) {
     if (count > static_cast<std::size_t>(end_ - at_)) [[unlikely]]
       grow(count);
     return at_;
   }
-  /// So many bytes, which the caller fills.
+  /// Appends `count` bytes for the caller to fill.
   [[gnu::always_inline]] char* extend(std::size_t count) {
     char* const first = reserve(count);
     at_ = first + count;
@@ -80,8 +79,8 @@ class writer {
   [[gnu::always_inline]] void varint(std::uint64_t v) { at_ = write_varint(reserve(varint_bytes_max), v); }
   void fixed64(std::uint64_t v);
   void raw(std::string_view piece);
-  void bytes(std::string_view piece);  ///< their number comes first
-  /// As bytes(), of what `write()` adds.
+  void bytes(std::string_view piece);  ///< length-prefixed
+  /// Prefixes the output of `write()` with its length.
   template <class Write>
   void delimited(Write write) {
     byte(0);
@@ -92,9 +91,9 @@ class writer {
 
   std::size_t size() const noexcept { return static_cast<std::size_t>(at_ - begin_.get()); }
   bool empty() const noexcept { return size() == 0; }
-  /// All but the first `kept` bytes.
+  /// Truncates to `kept` bytes.
   void clear(std::size_t kept = 0) noexcept { at_ = begin_.get() + kept; }
-  /// They die with the next piece.
+  /// Invalidated by the next write.
   char* data() noexcept { return begin_.get(); }
   std::string_view view() const noexcept { return {begin_.get(), size()}; }
   std::string str() const { return std::string(view()); }
@@ -115,8 +114,8 @@ class reader {
     return !rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80 ? byte() : long_varint();
   }
   std::uint64_t fixed64();
-  std::string_view bytes() { return take(varint()); }                  ///< their number comes first
-  [[gnu::always_inline]] std::string_view take(std::uint64_t count) {  ///< so many bytes
+  std::string_view bytes() { return take(varint()); }  ///< length-prefixed
+  [[gnu::always_inline]] std::string_view take(std::uint64_t count) {
     if (count > rest_.size()) too_long();
     const std::string_view taken(rest_.data(), static_cast<std::size_t>(count));
     rest_.remove_prefix(static_cast<std::size_t>(count));
@@ -148,14 +147,14 @@ void encode_fields(const record_type& type, const void* object, std::string& out
 /// Reads `bytes`, written by version `version` of the type, into a new object. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes);
 
-/// Of the literal at this position. Throws std::logic_error if the enumeration has no text for it.
+/// The id of the literal at this position. Throws std::logic_error if the enumeration has no text for it.
 stored_id stored_id_of(const field_spec& f, std::int64_t position);
 /// The position of the literal that is stored so, or that replaces it. Throws decode_error.
 std::int64_t literal_with(const field_spec& f, stored_id id);
 /// The index of the context whose stored_id has this number. Throws decode_error.
 std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id);
 
-/// Type name, version and fields: what a record is without its surroundings.
+/// Encodes the type name, version and fields, without an envelope.
 void encode_value(const value& v, wire::writer& out);
 void encode_value(const value& v, std::string& out);
 

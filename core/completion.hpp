@@ -27,7 +27,7 @@ inline completion completion_of(const std::optional<rejection>& refused) noexcep
   return refused ? completion_of(refused->kind) : completion::done;
 }
 
-/// Of a request after two attempts: one is enough to carry it out, and it is not done only if both are not.
+/// Combines two attempts of a request: done if either is done, and not done only if both are not done.
 constexpr completion either(completion a, completion b) noexcept {
   if (a == completion::done || b == completion::done) return completion::done;
   return a == b ? a : completion::unknown;

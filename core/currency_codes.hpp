@@ -6,7 +6,7 @@
 
 namespace crema {
 
-/// With a blank between two.
+/// Separated by spaces.
 inline constexpr std::string_view currency_codes =
     "AED AFN ALL AMD AOA ARS AUD AWG AZN BAM BBD BDT BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD CAD CDF CHF CLP CNY COP CRC CUP CVE "
     "CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD HNL HTG HUF IDR ILS INR IQD IRR ISK JMD JOD JPY "
@@ -14,7 +14,7 @@ inline constexpr std::string_view currency_codes =
     "NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB "
     "TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VED VES VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW ZWG";
 
-/// Those that do not have two digits behind the point.
+/// The currencies that do not have two decimal places.
 inline constexpr std::string_view currencies_with_0_digits = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF XXX";
 inline constexpr std::string_view currencies_with_3_digits = "BHD IQD JOD KWD LYD OMR TND";
 

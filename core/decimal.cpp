@@ -16,8 +16,8 @@ __extension__ using int128 = __int128;
 
 constexpr int decimal_places = 6;
 constexpr int int128_digits = 38;                   // of any number that is below 10^38
-constexpr std::size_t double_digits = 17;           // no double needs more to be told from its neighbours
-constexpr std::int64_t exponent_limit = 1'000'000;  // farther away than the longest text has digits
+constexpr std::size_t double_digits = 17;           // enough to distinguish any two doubles
+constexpr std::int64_t exponent_limit = 1'000'000;  // exceeds the digit count of the longest input
 
 bool fits_64_bits(int128 v) { return v >= std::numeric_limits<std::int64_t>::min() && v <= std::numeric_limits<std::int64_t>::max(); }
 
@@ -34,7 +34,7 @@ struct parts {
   std::int64_t exponent = 0;
 };
 
-// Where it is too large to matter how large it is, `exponent_limit`.
+// Clamps the exponent to `exponent_limit`.
 bool take_exponent(std::string_view& text, std::int64_t& out) {
   if (!take(text, 'e') && !take(text, 'E')) return true;
   const bool negative = take(text, '-');
@@ -73,7 +73,7 @@ numeral scale(const parts& p, int places, int128& out) {
   return numeral::ok;
 }
 
-// The six-place number that is this one to within two units of a double's last bit: 0.30000000000000004 is what 0.1 + 0.2 comes to.
+// Rounds to six places if the error is within two ULPs of a double. For example, 0.1 + 0.2 gives 0.30000000000000004.
 numeral without_noise(const parts& p, int128& millionths) {
   std::int64_t first = 0;
   for (std::size_t i = 0; i < double_digits; ++i) first = first * 10 + (i < p.digits.size() ? p.digits[i] - '0' : 0);
@@ -103,7 +103,7 @@ bool to_decimal(int128 millionths, decimal& out) {
 }  // namespace
 
 decimal operator*(decimal a, std::int64_t times) {
-  // |a| < 2^63 × 10^6 + 10^6, so the product may be beyond 128 bits: first the whole part, which decides.
+  // |a| < 2^63 × 10^6 + 10^6, so the product may exceed 128 bits. The integer part is checked first.
   decimal product;
   const auto whole = static_cast<int128>(a.whole) * times;
   const auto parts_of_one = static_cast<int128>(a.millionths) * times;

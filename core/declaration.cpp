@@ -1,4 +1,4 @@
-// Looks things up in a declaration, and checks it. Also the parts of system_builder.hpp that are no templates.
+// Lookup and validation of declarations, and the non-template parts of system_builder.hpp.
 #include <crema/declaration.hpp>
 
 #include <algorithm>
@@ -68,7 +68,7 @@ void check_inside(const resource_declaration& r, const finder_declaration& finde
   }
 }
 
-// What a restore that forgets a person could not erase: it replaces texts, and sets optional fields to null.
+// Finds a personal field that `restore --forget` cannot erase. It can only replace text and set optional fields to null.
 const field_spec* unerasable(const field_list& fields) {
   for (const auto& f : fields) {
     if (f.personal && (f.nullable || f.kind == field_kind::text)) continue;
@@ -165,7 +165,7 @@ void set_sample(const field_spec& f, void* object, bool other, std::size_t items
     set_sample(f.parts.front(), f.append(parts), other, items);
 }
 
-// An evolve may rely on the items that its decision has seen, so no list is empty: a state's have an item at each sample of an index.
+// An evolve may rely on list items that its decision saw, so no list is empty. A state's lists have an item at every sample index.
 std::shared_ptr<void> with_samples_in_lists(const record_type& type, std::size_t items) {
   auto object = type.make();
   for (const auto& f : type.fields)
@@ -173,8 +173,8 @@ std::shared_ptr<void> with_samples_in_lists(const record_type& type, std::size_t
   return object;
 }
 
-// What the state has under the same name as the event has to depend on it: a field that was added to both, and that an evolve does not
-// take, would be lost without a word.
+// A state field must depend on the event field of the same name. Otherwise a field that was added to both, but not to evolve, would be lost
+// silently.
 void check_evolve(const context_declaration& c, const event_handler& h) {
   const auto is_lost = [&](const field_spec& kept, const field_spec& told, bool is_new) {
     std::shared_ptr<void> events[2], states[2];
@@ -184,7 +184,7 @@ void check_evolve(const context_declaration& c, const event_handler& h) {
       set_sample(told, events[i].get(), i == 1, 1);
       try {
         h.evolve(states[i].get(), events[i].get());
-      } catch (const std::exception&) { return false; }  // no decision makes such an event, so it shows nothing
+      } catch (const std::exception&) { return false; }  // no decision produces such an event, so it proves nothing
     }
     return told.get(events[0].get()) != told.get(events[1].get()) && kept.get(states[0].get()) == kept.get(states[1].get());
   };
@@ -556,7 +556,7 @@ void system_declaration::check() const {
   if (const auto wrong = mistake_in_stored_names(*this); !wrong.empty()) mistake(wrong);
 }
 
-// A receiver that is told by the sender's own number lives with the sender.
+// A receiver addressed by the sender's own number is in the sender's shard.
 bool system_declaration::may_be_told_from_afar(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   return std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
@@ -569,7 +569,7 @@ const sweep_declaration* system_declaration::sweep_of(const context_declaration&
   return at == sweeps.end() ? nullptr : &*at;
 }
 
-// A partner that is asked by number has that of its asker, or of what its asker lives with: the test of each system shows it.
+// Assumes that a partner asked by number has the number of the asker, or of its lives_with() aggregate. Each system's tests check this.
 std::string system_declaration::why_not_in_shards() const {
   for (const auto& c : contexts)
     for (const auto& a : c.asks) {
@@ -588,7 +588,7 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
 
 finder_declaration detail::looking_inside(finder_declaration finder, const record_type& row,
                                           const std::vector<std::vector<std::size_t>>& offsets) {
-  for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < row.fields.size(); ++i) {  // check() reports one that is not there
+  for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < row.fields.size(); ++i) {  // check() reports a missing field
     const auto* f = &row.fields[finder.fields[i]];
     auto& positions = finder.inner.emplace_back();
     for (const auto offset : offsets[i]) {
@@ -603,9 +603,9 @@ finder_declaration detail::looking_inside(finder_declaration finder, const recor
   return finder;
 }
 
-// Behind an equal field, its keys begin with that value as a finder's do. So a customer's entries of all indexes share a page.
+// With a leading equality field, keys start with its value, like a finder's. A customer's entries in all indexes then share a page.
 finder_declaration detail::index_on(const resource_declaration& r, std::vector<std::size_t> fields) {
-  constexpr std::size_t fields_max = 4;  // so many long texts fit in a key
+  constexpr std::size_t fields_max = 4;  // the number of long texts that fit in a key
   const auto it = "an index of '" + r.collection + "' ";
   if (fields.size() > fields_max) mistake(it + "has more than " + std::to_string(fields_max) + " fields");
   std::string names;

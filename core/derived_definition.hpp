@@ -1,4 +1,4 @@
-// Texts of all that the stored form of a view, or of a finder's index, depends on. What was made under another text is rebuilt.
+// Describes everything that determines the stored form of a view or index. If the description changes, the view or index is rebuilt.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@ namespace crema {
 
 /// Its version, its row's fields with their defaults, and the events that it takes.
 std::string definition_of(const view_declaration& view);
-/// What it searches, and the version of the row's type: an upcaster may change any field of a stored row.
+/// The searched fields, and the version of the row's type: an upcaster may change any field of a stored row.
 std::string definition_of(const record_type& row, const finder_declaration& finder);
 
 }  // namespace crema

@@ -14,7 +14,7 @@
 
 namespace crema::feed {
 
-/// The aggregates of a shard are counted in so many buckets. A partition is some of them.
+/// The number of buckets for a shard's aggregates. A partition is a set of buckets.
 inline constexpr std::uint32_t buckets = 16;
 constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexcept {
   return static_cast<std::uint32_t>(id / shards % buckets);
@@ -27,7 +27,7 @@ using partition_key = std::pair<std::string, std::uint32_t>;
 
 struct committed_offset {
   std::uint64_t offset = 0;  ///< the next one to read
-  std::string metadata;      ///< the reader's own
+  std::string metadata;      ///< set by the consumer
 };
 using offset_map = std::map<partition_key, committed_offset>;
 

@@ -1,5 +1,4 @@
-// Records to JSON text, and times to and from text. Kept free of nlohmann: this is the path of every answer.
-// Pure functions: any thread.
+// Records to JSON text, and times to and from text. Kept free of nlohmann: every response uses this code. Pure functions: any thread.
 #include "core/json.hpp"
 
 #include <cctz/time_zone.h>

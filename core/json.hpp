@@ -1,6 +1,6 @@
 // JSON: between text and documents, and the JSON form of records and times, for the edge only. json.cpp writes, json_read.cpp reads.
 //
-// Nobody else calls the library's parse() or dump(): each unit that did would compile them again. Pure; any thread.
+// Only these files call the library's parse() and dump(), to save compile time. Pure and thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -17,28 +17,28 @@
 
 namespace crema {
 
-/// A caller's text: nothing in it is taken for something else. The parser does not recurse, so the depth bounds memory only.
-/// Refused (malformed): what is not JSON in UTF-8, is nested deeper, or names a member of an object twice, at any depth.
-/// A number that is not a whole one of 64 bits is a binary value of its characters, as a double would round it: see number_text().
+/// Parses untrusted JSON strictly. The parser does not recurse, so `depth_max` only bounds memory. Invalid JSON or UTF-8, deeper nesting
+/// and duplicate member names are rejected as malformed. A number other than a 64-bit integer keeps its characters in a binary value,
+/// because a double would round it: see number_text().
 result<nlohmann::json> parse_json(std::string_view text, std::size_t depth_max);
 
 /// The characters of a number that parse_json kept; empty for anything else.
 std::string_view number_text(const nlohmann::json& j);
 
-/// What a program has written. Where it is no JSON, the document is_discarded(), or the library's parse_error is thrown.
+/// Parse JSON written by a program. On invalid input, the document is_discarded(), or the library's parse_error is thrown.
 nlohmann::json json_or_discarded(std::string_view text);
 nlohmann::json json_or_throw(std::string_view text);
 
-/// On one line, or indented by so many spaces. Bytes that are not UTF-8 become U+FFFD.
+/// On one line, or indented by `indent` spaces. Bytes that are not UTF-8 become U+FFFD.
 std::string dump_json(const nlohmann::json& document, int indent = -1);
-/// On one line, with all escaped that is not ASCII.
+/// On one line, with non-ASCII characters escaped.
 std::string dump_ascii_json(const nlohmann::json& document);
 
-/// 0000-01-01T00:00:00.000Z … 9999-12-31T23:59:59.999Z: what a four-digit year can say. Input beyond is refused; a stored time
-/// beyond (only damaged data has one) is written as the nearest that can be.
+/// 0000-01-01T00:00:00.000Z … 9999-12-31T23:59:59.999Z: the range of four-digit years. Input outside it is rejected. A stored time outside
+/// it (only in corrupt data) is clamped on output.
 inline constexpr std::int64_t first_timestamp_ms = -62167219200000, last_timestamp_ms = 253402300799999;
 
-/// What follows the milliseconds of a time, which is always in UTC: "+0000", or "Z" as RFC 3339 has it. Both are accepted.
+/// The UTC suffix of a formatted time: "+0000", or "Z" as in RFC 3339. Input may use either.
 enum class time_form : std::uint8_t { basic, rfc3339 };
 
 /// "2021-02-25T04:28:24.716+0000" (UTC, milliseconds).
@@ -63,22 +63,20 @@ void set_from_stored_json(const field_spec& f, void* object, std::string_view te
 
 /// Appends `"orderId":1,"status":"Made"` — the visible fields in order, without braces; nothing for a type without fields.
 void append_json_fields(std::string& out, const record_type& type, const void* object, time_form times = time_form::basic);
-/// The same behind other members, where `is_first` is false.
+/// If `is_first` is false, the fields follow other members.
 void append_json_fields(text_appender& out, const record_type& type, const void* object, time_form times, bool is_first);
 
-/// A record from a JSON object, checked against the field list: unknown and misspelt fields (invalid, with the nearest known name),
-/// wrong types (malformed), limits (invalid), required fields (invalid). A number sent as a text is a number.
-/// A rejection names a nested field by its path, "lines[2].qty". A nested value is read as a whole: parts that are left out are defaults.
-/// `ignored` are names that may be there and mean nothing here (the status of a PATCH that chose the command).
-/// `shown`: the aggregate as the sender reads it. What it shows and the command cannot change may be sent back: null means nothing, and
-/// what else was sent is in `as_read`.
+/// Reads and validates a record from a JSON object. Wrong types are rejected as malformed. Unknown fields (with a suggestion), violated
+/// limits and missing required fields are rejected as invalid. A number may be sent as a string. A rejection names a nested field by its
+/// path, "lines[2].qty". Omitted parts of a nested value get their defaults. `ignored` lists members to skip, such as the status that
+/// selected a PATCH's command. `shown` is the aggregate as the client sees it. The client may send back its read-only fields: nulls are
+/// ignored, and other values are returned in `as_read`.
 result<value> read_record(const record_type& type, const nlohmann::json& object, const std::vector<std::string_view>& ignored = {});
 result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const nlohmann::json& object,
                                               const std::vector<std::string_view>& ignored);
 
-/// A scalar from a query parameter or any other text, as field `f` wants it. The result may view `text`.
-/// Checks the form and what a key can carry (longest length, no control characters), not the field's other limits: a search for
-/// a value that cannot be there finds nothing.
+/// Parses a query parameter or other text as a value of field `f`. The result may view `text`. Checks the syntax and the limits of a key
+/// (maximum length, no control characters), not the field's other limits: a search for a value that cannot be there finds nothing.
 result<scalar> from_text(const field_spec& f, std::string_view text);
 
 /// JSON Schema (2020-12) of the record's visible fields, and of one field.

@@ -1,6 +1,5 @@
-// Texts to JSON documents, both to records, and the JSON Schema of a record. What comes in here comes from a caller and is not trusted:
-// every mistake is a rejection whose sentence names the field and the fix, none throws.
-// Pure functions: any thread. Limits: names longer than nearest_length_max get no suggestion.
+// Parses JSON and text into records, and generates JSON Schemas. Input is untrusted: every error is a rejection that names the field and
+// the fix, never an exception. Pure and thread-safe. Names longer than nearest_length_max get no suggestion.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -63,7 +62,7 @@ class document : public nlohmann::json_sax<json> {
   rejection& fault() { return *fault_; }
 
  private:
-  // Returns where it stays: an array grows only while none of its items is open.
+  // The returned reference is stable: an array grows only while none of its items is open.
   json& place(json v) {
     if (open_.empty()) return root_ = std::move(v);
     if (open_.back()->is_array()) return open_.back()->emplace_back(std::move(v));
@@ -100,7 +99,7 @@ std::string listed(const std::vector<std::string_view>& names) {
   return text;
 }
 
-// How a good value looks.
+// Describes a valid value, for error messages.
 std::string wanted(const field_spec& f) {
   switch (f.kind) {
     case field_kind::integer: return "an integer, such as 2";
@@ -172,7 +171,7 @@ rejection unknown_field(const field_list& fields, const std::string& outer, std:
 
 bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n'; }
 
-// A whole number as it is mostly written, without a look at its parts.
+// The fast path for plain integers.
 bool parse_plain(std::string_view text, std::int64_t& out) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
   return error == std::errc{} && end == text.data() + text.size();
@@ -205,7 +204,7 @@ result<scalar> read_time(const field_spec& f, std::string_view text) {
   return scalar(ms);
 }
 
-// 20210505 or 2021-05-05, and a day that the calendar has.
+// Accepts 20210505 or 2021-05-05. The date must exist.
 result<scalar> read_date(const field_spec& f, std::string_view text) {
   std::string digits(text.substr(0, 11));
   if (digits.size() == 10 && digits[4] == '-' && digits[7] == '-') digits.erase(7, 1).erase(4, 1);
@@ -235,7 +234,7 @@ result<scalar> read_boolean(const field_spec& f, std::string_view text) {
   return scalar(text == "true");
 }
 
-// A JSON value in the form that the field wants. `scratch` holds the text of a number where the result views it.
+// Converts a JSON value to the field's type. `scratch` holds the text of a number where the result views it.
 result<scalar> form_of(const field_spec& f, const json& j, std::string& scratch) {
   if (j.is_string()) return from_text(f, j.get_ref<const std::string&>());
   if (j.is_boolean() && f.kind == field_kind::boolean) return scalar(j.get<bool>());
@@ -245,11 +244,11 @@ result<scalar> form_of(const field_spec& f, const json& j, std::string& scratch)
     return from_text(f, scratch);
   }
   if (!j.is_binary() && !j.is_number_float()) return misread(f);
-  scratch = j.is_binary() ? std::string(number_text(j)) : dump_json(j);  // a float: of a document that a program made
+  scratch = j.is_binary() ? std::string(number_text(j)) : dump_json(j);  // floats occur only in generated documents
   if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, scratch);
   std::int64_t whole = 0;
   if (f.kind != field_kind::text || parse_whole(scratch, whole) != numeral::ok) return misread(f);
-  scratch = std::to_string(whole);  // 480.0 is an integer, so it is a text as 480 is
+  scratch = std::to_string(whole);  // 480.0 gives the same text as 480
   return from_text(f, scratch);
 }
 
@@ -267,7 +266,7 @@ std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
 // Where a document comes from.
 enum class origin : std::uint8_t {
   request,
-  sent_back,  // parts of a value that is only compared with the present one, so they need not be within the limits of a request
+  sent_back,  // only compared with the current value, so request limits do not apply
   stored,     // to_stored_json
 };
 
@@ -316,7 +315,7 @@ rejection wrong_count(const field_spec& f, std::size_t count) {
 
 std::optional<rejection> set_value(const field_place& at, void* object, const json& sent, origin from);
 
-// A day that is not known is answered as null, also where the member is no std::optional. False: the field has no null.
+// An unknown date is shown as null, even if the member is not a std::optional. Returns false if the field cannot be null.
 bool set_null(const field_spec& f, void* object, origin from) {
   const bool is_unknown_day = from != origin::request && f.kind == field_kind::date;
   if (f.nullable || is_unknown_day) f.set(object, f.nullable ? scalar() : scalar(std::int64_t{0}));
@@ -361,17 +360,17 @@ std::optional<rejection> set_value(const field_place& at, void* object, const js
   if (f.kind == field_kind::list && sent.is_array()) return set_items(at, f.reset(object), sent, from);
   if (f.kind == field_kind::record && sent.is_object()) return set_members(at, f.reset(object), sent, from);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
-  return set_scalar(*named_by_path(at), object, sent, from);  // again, so that only a mistake pays for the path
+  return set_scalar(*named_by_path(at), object, sent, from);  // repeated, so that the path is built only on error
 }
 
-// Puts what was sent into the field of `object`, or says why not. `parts_from`: of a record or a list.
+// Sets the field of `object` from `sent`, or returns a rejection. `parts_from` is the origin of a record's or list's parts.
 std::optional<rejection> set_field(const field_spec& f, void* object, const json& sent, origin parts_from) {
   return f.has_parts() ? set_value({f}, object, sent, parts_from) : set_scalar(f, object, sent, origin::request);
 }
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-// What is sent back as it was read, field by field.
+// Collects the read-only fields that a client sent back.
 class sent_back {
  public:
   explicit sent_back(const record_type* shown) : shown_(shown) {}
@@ -518,7 +517,7 @@ json json_schema(const field_spec& f) {
   if (f.kind == field_kind::text && f.min_length > 0) schema["minLength"] = f.min_length;
   if (f.is_money) schema["x-money"] = {{"digits0", currencies_with_0_digits}, {"digits3", currencies_with_3_digits}};
   if (f.min_items > 0) schema["minItems"] = f.min_items;
-  if (f.nullable && !f.omittable) {  // of a partial update null is refused, though an absent member stands for "not sent"
+  if (f.nullable && !f.omittable) {  // a partial update rejects null; an absent member means "not sent"
     schema["type"] = json::array({schema["type"], "null"});
     if (f.kind == field_kind::literal) schema["enum"].push_back(nullptr);
   }

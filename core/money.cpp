@@ -15,7 +15,6 @@ bool has_code(std::string_view code, std::string_view codes) noexcept {
   return false;
 }
 
-// The currency of a result of both.
 result<std::string> common_currency(const money& a, const money& b) {
   if (a.currency == b.currency || b == money{}) return a.currency;
   if (a == money{}) return b.currency;

@@ -1,5 +1,5 @@
-// Walks through the fields of a record at any depth: through their descriptions, or through the values of one object.
-// Pure; any thread. The declaration bounds the depth.
+// Walks through the fields of a record at any depth: through their descriptions, or through the values of one object. Pure and thread-safe.
+// The declaration bounds the depth.
 #pragma once
 
 #include <cstddef>
@@ -50,11 +50,12 @@ void for_each_value(const value& v, const Visit& visit) {
   for (const auto& f : v.type().fields) for_each_value({f}, f.get(v.data()), visit);
 }
 
-/// What takes the place of a value: a text, or null.
+/// A replacement value: text, or null.
 struct replacement {
   std::optional<std::string> text;
 };
-/// Makes `v` a copy with the replacements that `choose` returns. It is not asked about what a replaced value contains. False: none.
+/// Makes `v` a copy with the replacements that `choose` returns. The parts of a replaced value are not visited. Returns whether any value
+/// was replaced.
 bool replace_values(value& v, const std::function<std::optional<replacement>(const field_place&, const scalar&)>& choose);
 
 /// A conflict that names the list, if `after` has more items beyond the bounds of its lists than `before`. So data that were stored

@@ -1,4 +1,4 @@
-// The value of a field that is no record or list, with its own copy of a text. Pure.
+// A scalar that owns its text. It cannot hold a record or a list.
 #pragma once
 
 #include <string>

@@ -9,7 +9,7 @@ namespace crema {
 
 namespace {
 
-// To a caller, who does not see hidden parts.
+// Compares the values, ignoring hidden parts.
 bool looks_the_same(const scalar& a, const scalar& b) {
   const auto *x = std::get_if<nested>(&a), *y = std::get_if<nested>(&b);
   if (x == nullptr || y == nullptr) return a == b;

@@ -93,7 +93,7 @@ rejection foreign_cursor() {
           "cursor: it does not belong to this list. Follow a link as it is, or leave cursor out to begin at the first page.", "cursor", 0};
 }
 
-// Its first byte is its place in the variant.
+// The first byte is the variant index.
 void put_scalar(std::string& out, const scalar& s) {
   out += static_cast<char>(s.index());
   if (const auto* n = std::get_if<std::int64_t>(&s)) wire::put_varint(out, wire::zigzag(*n));

@@ -31,7 +31,7 @@ class row_order {
   bool operator()(const page_position& a, const page_position& b) const;
   bool operator()(const page_position& a, const stored_row& b) const;
 
-  /// Sets `begin` and `end` from the rows. A page without rows stays where it was asked for.
+  /// Sets `begin` and `end` from the rows. An empty page keeps the requested position.
   void set_bounds(page& found, const page_request& request) const;
 
  private:
@@ -40,11 +40,11 @@ class row_order {
 
 /// The order of one shard's part. In a list by creation, a position without a time continues by number.
 row_order order_in_shard(const page_request& request);
-/// The page of rows that are all in memory, and that all match.
+/// Cuts the requested page from matching rows in memory.
 page cut_page(std::vector<stored_row> rows, const page_request& request);
 rejection foreign_cursor();
 
-// As nodes and cursors carry them: docs/formats/links.md. Reading throws decode_error.
+// The encoding for cursors and peer messages: docs/formats/links.md. Reading throws decode_error.
 void put_scalar(std::string& out, const scalar& s);
 scalar read_scalar(wire::reader& in);
 void put_positions(std::string& out, const std::vector<page_position>& positions);

@@ -139,7 +139,7 @@ void set_stored(const found_field& to, void* object, const schema_json& v) {
   to.present->set(object, to.former->convert(old.get()).first);
 }
 
-// The reverse of describe_value(), for a field that reads what the describing one wrote.
+// The inverse of describe_value(). `f` must be able to read values of the described field.
 void set_described(const field_spec& f, void* object, const schema_json& v) {
   if (v.is_null()) return f.set(object, {});
   switch (f.kind) {
@@ -317,7 +317,7 @@ class schema_comparison {
            ")" + for_enum);
   }
 
-  // False: `f` is of another type. Other reasons are added.
+  // Returns false if `f` has another type. Other incompatibilities are added to the list.
   bool reads(const std::string& path, const field_spec& f, const schema_json& stored, void* scratch) {
     if (stored.at("kind") != stored_kind(f) || (stored.at("nullable") == true && !f.nullable)) return false;
     switch (f.kind) {
@@ -330,7 +330,7 @@ class schema_comparison {
     return true;
   }
 
-  // `stored` has, for each name, that of the value which it read as.
+  // `stored` maps each name to the value that it was read as.
   void compare_literals(const std::string& path, const field_spec& f, const schema_json& stored) {
     const auto find = [&](std::string_view name) { return std::ranges::find(f.stored_literals, name, &stored_literal::name); };
     for (const auto& [name, read_as] : stored.items()) {
@@ -361,7 +361,7 @@ void add_conversions(const std::string& record, const field_list& fields, std::s
   }
 }
 
-// The names of one scope.
+// A set of names whose ids must be distinct.
 class id_scope {
  public:
   id_scope(std::string what, std::string& mistake) : what_(std::move(what)), mistake_(mistake) {}

@@ -1,5 +1,5 @@
-// What a declaration stores, as a text that does not depend on the order of anything in it, and whether another declaration reads such
-// data with the same meaning. The rules for authors: docs/schema-evolution.md. The text: docs/formats/record.md. Pure; any thread.
+// Describes a declaration's stored types independently of their order, and checks whether another declaration is compatible with them. See
+// docs/schema-evolution.md for the rules and docs/formats/record.md for the format. Pure and thread-safe.
 //
 // Views and finders are not part of a schema. They are derived, and built again when they change.
 #pragma once
@@ -15,8 +15,8 @@ namespace crema {
 /// JSON. Renaming with stored_as and reordering leave it as it is.
 std::string schema_of(const system_declaration& system);
 
-/// Why `system` would misread data that were written under `stored_schema`: one sentence for each reason, with the line that mends it.
-/// Empty: the data mean the same. Throws decode_error if the text is not a schema.
+/// Why `system` would misread data that were written under `stored_schema`: one sentence for each reason, with the line that fixes it.
+/// Empty if compatible. Throws decode_error if the text is not a schema.
 std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system);
 
 /// The contexts that have gained or lost placed_by or lives_with. In several shards, their aggregates would be looked for elsewhere.
@@ -26,7 +26,7 @@ std::vector<std::string> contexts_placed_otherwise(std::string_view stored_schem
 /// replaced literals. What was derived from such records has to be derived again. A new or renamed field is not among them.
 std::string conversions_of(const record_type& type);
 
-/// Two names that would be stored under one id, with the line that mends it. Empty: there are none.
+/// Describes two names with the same stored id, and the line that fixes it. Empty if there is no collision.
 std::string mistake_in_stored_names(const system_declaration& system);
 
 /// A field's stored key and type, with its parts. Equal for two fields that store and read values alike.

@@ -15,7 +15,7 @@ namespace {
 
 const money& money_in(const field_spec& f, const void* row) { return *static_cast<const money*>(std::get<nested>(f.get(row)).object); }
 
-// Of each money that is added up. A zero in no currency counts as the row's first currency, so that it makes no group of its own.
+// The currency of each summed money field. A zero in no currency counts as the row's first currency, so that it makes no group of its own.
 std::vector<std::string_view> currencies_of(const value& row) {
   std::vector<std::string_view> all;
   for (const auto& f : row.type().fields)

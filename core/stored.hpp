@@ -1,5 +1,4 @@
-// What is stored, as it is asked for and shown: rows, pages and sums of them, events. Storage answers with these, and the front door hands
-// them on.
+// Query and result types for rows, pages, sums and events, shared by storage and the system facade.
 #pragma once
 
 #include <array>
@@ -24,13 +23,13 @@ struct stored_row {
   std::uint64_t id = 0;
   std::uint64_t version = 0;
   value row;
-  timestamp created{};  ///< when it was made. 0 where there is one shard: there, numbers are in the order of time
+  timestamp created{};  ///< 0 with a single shard, where numbers are already in creation order
 };
 
-/// A caller's promise that two requests with this key are one. Both are hashes: no caller's text is kept.
+/// Marks two requests as the same request. Both members are hashes, so no client text is stored.
 struct idempotency_key {
   std::array<std::uint8_t, 16> key{};
-  std::uint64_t fingerprint = 0;  ///< of method, path and body: another one under the same key is refused
+  std::uint64_t fingerprint = 0;  ///< of method, path and body; a mismatch under the same key is rejected
 };
 
 struct sort_key {
@@ -40,7 +39,7 @@ struct sort_key {
   friend bool operator==(const sort_key&, const sort_key&) = default;
 };
 
-/// Some of the at most 64 shards.
+/// A set of shards. There are at most 64.
 using shard_mask = std::bitset<64>;
 /// "0, 3"
 std::string list_shards(shard_mask shards);
@@ -66,8 +65,8 @@ struct page_request {
   std::uint64_t offset = 0;
   std::uint32_t limit = 20;
   std::vector<sort_key> sort;          ///< see row_order
-  std::vector<page_position> after{};  ///< `end` of the page before; in the reversed order, `begin` of the page behind
-  /// Set by a thread that must not be held up: index entries that are counted at the most. Nothing is read that no index serves.
+  std::vector<page_position> after{};  ///< `end` of the previous page; in reverse order, `begin` of the next page
+  /// The maximum number of index entries to count, set by threads that must not block. If set, only indexed queries run.
   std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();
   shard_mask without_shards = {};  ///< their rows are left out
   std::vector<row_filter> filters{};
@@ -77,7 +76,7 @@ struct page_request {
 struct page {
   std::vector<stored_row> rows;
   std::uint64_t total = 0;
-  bool complete = true;                       ///< false: scan_limit was in the way, and this is no answer
+  bool complete = true;                       ///< false: scan_limit was exceeded, and the page is not valid
   bool is_counted = true;                     ///< false: `total` means nothing
   bool has_more = false;                      ///< rows follow
   std::vector<page_position> begin{}, end{};  ///< one position; in a list by creation, one for each shard
@@ -100,32 +99,32 @@ struct stored_event {
   value event;
 };
 
-/// How far the reading of one aggregate's history has come: opaque, and of one reader.
+/// An opaque position in one aggregate's events. It belongs to one reader.
 class history_trail;
 
 struct event_query {
   std::uint64_t from = 0;            ///< first offset wanted
-  std::uint32_t limit = 100;         ///< events at the most
-  std::uint32_t scan_limit = 10000;  ///< events looked at, at the most
+  std::uint32_t limit = 100;         ///< maximum events returned
+  std::uint32_t scan_limit = 10000;  ///< maximum events scanned
   std::string type;                  ///< "" any
   std::optional<std::uint16_t> context;
   std::optional<std::uint64_t> id;
-  std::shared_ptr<history_trail> trail;  ///< of the page before, so that this one costs what it holds
+  std::shared_ptr<history_trail> trail;  ///< from the previous page, to avoid rescanning
 };
 
 struct event_page {
   std::vector<stored_event> events;
-  std::uint64_t next = 0;                ///< where to read on
+  std::uint64_t next = 0;                ///< the offset at which to continue
   bool at_end = false;                   ///< nothing durable is left beyond `next`
-  bool waits = false;                    ///< more is durable, and may be told once other shards have come as far: somebody is woken then
+  bool waits = false;                    ///< more events are durable but wait for other shards; subscribers are woken then
   std::shared_ptr<history_trail> trail;  ///< for the query of the next page; there may be none
 };
 
 struct finder_declaration;
 
-/// What `.sum(…)` declares: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped
-/// by, and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards.
-/// Money that cannot be null is added up too: its currency is part of the group. Invalid if a sum of money does not fit in 64 bits.
+/// Computes a `.sum(…)`: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped by,
+/// and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards. Money that cannot be null is
+/// added up too: its currency is part of the group. Invalid if a sum of money does not fit in 64 bits.
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 
 }  // namespace crema

@@ -12,7 +12,7 @@ namespace crema {
 
 class virtual_view {
  public:
-  /// Nothing: the collection has rows of its own. The system outlives it.
+  /// nullopt: the collection has rows of its own. The system outlives it.
   static std::optional<virtual_view> of(const system_declaration& system, collection_ref from);
   /// Throws std::logic_error where the source of a view lacks one of its fields or finders.
   static void check_all(const system_declaration& system);

@@ -14,9 +14,9 @@ namespace crema::devices {
 
 inline constexpr char status_finder[] = "findByStatus", expiry_setting[] = "devices.linkExpiryMs";
 
-/// Nothing: it is not 32 to 64 hexadecimal digits.
+/// Returns nullopt unless the key has 32 to 64 hexadecimal digits.
 std::optional<std::string> digest_of_key(std::string_view key);
-/// Those that a manager can give to a device.
+/// The roles that a manager can give to a device.
 std::vector<std::string> roles_in(const system_settings& settings);
 
 enum class device_status : std::uint8_t { invited, active, revoked };
@@ -30,7 +30,7 @@ struct name_and_role {
   }
 };
 
-/// The history of the data, which the HTTP API fills in. A restore begins another one, and may have undone a revocation.
+/// The data's history id, which the HTTP API fills in. A restore begins another one, and may have undone a revocation.
 struct data_history {
   static constexpr std::string_view field_name = "history";
 
@@ -49,7 +49,7 @@ struct link_key {
   }
 };
 
-/// Of the link while the device is Invited, and of the session while it is Active.
+/// The digest of the link's key while the device is Invited, and of the session's key while it is Active.
 struct key_digest {
   std::string key_digest{};
   static field_list fields() { return {field<&key_digest::key_digest>("keyDigest").hide()}; }

@@ -42,7 +42,7 @@ result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
   return g;
 }
 
-// One with events that nobody has. They take turns.
+// Picks an unclaimed partition that has events, round-robin.
 std::optional<std::uint32_t> free_partition(event_feed& f, consumer_group& g, const topic& t) {
   for (std::uint32_t i = 0, first = g.turns[t.key]; i < t.partitions(); ++i)
     if (const auto p = (first + i) % t.partitions(); g.next_of(t, p) < f.end_of(t, p) && !g.leases.contains({t.key, p})) return p;

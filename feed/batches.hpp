@@ -1,5 +1,5 @@
-// A consumer group for readers without Kafka's protocol. A reader takes a batch of one partition, which is then leased to it. It
-// acknowledges the batch, which commits its end. A batch whose lease ends first is given out again.
+// Consumer groups over HTTP. A consumer takes a batch from one partition, and so claims that partition. Acknowledging the batch commits its
+// end offset. If the claim expires first, the batch is redelivered.
 //
 // Called on the feed's thread. Each `done` is called once, on any thread, unless the feed fails or stops.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace crema::feed {
 
-/// Says all about its batch, so it also counts at the next coordinator. One without events only ends its lease.
+/// Describes its batch completely, so it stays valid after a coordinator change. A receipt without events only releases the claim.
 struct receipt {
   std::string history;
   const topic* of = nullptr;
@@ -18,7 +18,7 @@ struct receipt {
   std::uint64_t first = 0, next = 0, lease_number = 0;
 };
 std::string to_text(const receipt& r);
-/// Nothing: it is none. Any thread.
+/// Returns nullopt for an invalid receipt. Thread-safe.
 std::optional<receipt> parse_receipt(std::string_view text, const topic_list& topics);
 
 struct batch_request {
@@ -35,7 +35,7 @@ struct batch {
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done);
 
 using completion = std::function<void(std::optional<rejection>)>;
-/// `done` once that is durable. It may be repeated.
+/// Calls `done` once the acknowledgement is durable. Idempotent.
 void acknowledge(event_feed& at, const std::string& group_name, const receipt& r, const completion& done);
 
 /// The groups that read a system, with their members and their lag.

@@ -133,7 +133,7 @@ void event_feed::count() {
       const auto& door = systems_[s].door->shard(shard);
       auto& index = indexes_[s][shard];
       if (door.history().empty()) continue;  // this node has no copy yet
-      // Another node is asked only for what its leader has told of: all readers would wait for one that has no leader.
+      // Ask another node only for events that its leader has announced. A shard without a leader would block all consumers.
       if (door.queries_wait({}) && (!door.others()->has_leader() || door.next_offset() <= index.counted())) continue;
       guarded([&] { is_whole = index.count() && is_whole; });
     }

@@ -1,8 +1,8 @@
-// The events of a process as topics with partitions, and the groups that read them. Start here. Kafka's protocol (feed/kafka/) and
-// GET /events?group= (batches.hpp) are two ways to it.
+// The events of a process as topics with partitions, and the groups that read them. Start here. Kafka's protocol (feed/kafka/) and GET
+// /events?group= (batches.hpp) both use it.
 //
-// One thread does all of its work, in short pieces, and may wait for the disk. So readers take one core at the most, and none of this
-// needs a lock. The thread begins with the first task: a node that nobody asks for a topic or a group does nothing for them.
+// One thread does all the work, in short tasks, and may block on the disk. So consumers use at most one core, and no locks are needed. The
+// thread starts with the first task, so an unused feed costs nothing.
 #pragma once
 
 #include <algorithm>
@@ -28,7 +28,7 @@ namespace crema::feed {
 /// has. So the pause is longer while orders need the cores. Pure: times are passed in.
 class pace {
  public:
-  /// The settings outlive it.
+  /// `settings` must outlive this object.
   pace(const feed_settings& settings, std::int64_t cores) : settings_(settings), cores_(cores) {}
 
   /// `used_ms`: the processor time of the whole process so far. What it has used since the last call decides until the next one.
@@ -54,7 +54,7 @@ struct system_source {
   front_door* door = nullptr;
   std::vector<feed_source*> shards;
 
-  /// Those that this node leads now. Any thread.
+  /// The shards that this node currently leads. Thread-safe.
   std::vector<std::uint32_t> led_shards() const;
 };
 
@@ -71,14 +71,14 @@ class event_feed {
   const topic_list& topics() const noexcept { return topics_; }
   const std::vector<system_source>& systems() const noexcept { return systems_; }
   std::int64_t now_ms() const { return steady_ms_(); }
-  /// Runs it on the feed's thread. Only once the systems have started. What it throws is logged; after stop() it is dropped.
+  /// Runs `work` on the feed's thread. Call only after the systems have started. Exceptions are logged. After stop(), work is dropped.
   void post(task work);
   /// The same, for callbacks that may outlive the feed.
   std::function<void(task)> poster() const;
   /// Where Kafka's clients reach this node: "shop.example:9092". Empty: nowhere.
   std::string kafka_address() const;
   void set_kafka_address(std::string address);
-  /// The process is about to end: from now on nobody waits for events.
+  /// For shutdown: requests no longer wait for events.
   void end_waits();
   /// Ends the thread. Not from that thread.
   void stop();
@@ -88,7 +88,7 @@ class event_feed {
   std::uint64_t end_of(const topic& t, std::uint32_t partition) { return index_of(t, partition).end_of(t.select(partition)); }
   /// Events of the topic that the group has not committed. Nothing: it does not read the topic.
   std::optional<std::uint64_t> lag_of(const consumer_group& g, const topic& t);
-  /// Whether the indexes have once had all events. Until then end_of() may be far behind.
+  /// Whether the indexes have caught up at least once. Until then end_of() may be far behind.
   bool is_indexed() const noexcept { return is_indexed_; }
   /// `done(true)` once the indexes have every event that any node acknowledged before this call. False: no majority can be reached, or
   /// counting takes long; ask again.

@@ -408,7 +408,7 @@ void coordinator::remove(const std::string& name, std::optional<std::size_t> sys
   if (g->is_unused()) groups_.erase(name);
 }
 
-// Nobody waits for it. Where it is lost, the next coordinator knows an older generation, and the members join again.
+// The write is not awaited. If it is lost, the next coordinator has an older generation, and the members rejoin.
 void coordinator::store_members(const std::string& name) {
   auto& g = groups_.at(name);
   const auto state = g.members.state();

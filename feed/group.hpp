@@ -1,4 +1,4 @@
-// Consumer groups: the membership of one, and the coordinator that keeps them all.
+// Consumer groups: group membership, and the coordinator of all groups.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ std::string_view name_of(group_state s) noexcept;
 
 struct assignment {
   std::string bytes;                                              ///< as the leader sent them
-  std::vector<std::pair<std::string, std::uint32_t>> partitions;  ///< what they say, for operators
+  std::vector<std::pair<std::string, std::uint32_t>> partitions;  ///< decoded, for operators
 };
 
 struct member {
@@ -52,7 +52,7 @@ struct member {
   std::string instance;  ///< group.instance.id; empty: none
   std::string client, host;
   std::int64_t session_ms = 0, rebalance_ms = 0;
-  std::vector<std::pair<std::string, std::string>> protocols;  ///< name and metadata; what it likes best comes first
+  std::vector<std::pair<std::string, std::string>> protocols;  ///< name and metadata, in order of preference
   std::vector<std::string> topics;                             ///< to which it subscribes
   assignment assigned;
 
@@ -60,7 +60,7 @@ struct member {
   const std::string* metadata(std::string_view protocol) const noexcept;
 };
 
-/// Who a member says that it is.
+/// The identity that a member states in a request.
 struct member_claim {
   std::string id, instance;
   std::int32_t generation = -1;
@@ -74,17 +74,17 @@ struct join_answer {
   std::vector<member> members = {};  ///< for the leader only
 };
 
-/// What clients have filled in all groups together. It grows at once, and shrinks when the coordinator measures it.
+/// The memory that client data use in all groups. Growth is counted at once; shrinkage when the coordinator measures it.
 struct group_memory {
   const std::size_t& bytes_max;
   std::size_t used_bytes = 0;
 
-  /// False: there is no room. What does not grow always has room.
+  /// Returns false if the limit would be exceeded. Always succeeds if the size does not grow.
   bool replace(std::size_t old_bytes, std::size_t new_bytes) noexcept;
 };
 
-/// Who belongs to one consumer group, by Kafka's classic protocol: all members join, their leader assigns the partitions, and each member
-/// gets its share by a sync. That is one generation. A member that comes, leaves or falls silent begins the next one.
+/// The membership of one consumer group, by Kafka's classic protocol: all members join, the leader assigns the partitions, and each member
+/// gets its assignment by a sync. That is one generation. The next begins when a member joins, leaves or times out.
 ///
 /// A pure state machine: time is passed in, in milliseconds of a steady clock. Each reply is called exactly once, at once or by a later
 /// call, and must not call the group.
@@ -93,11 +93,11 @@ class group {
   using join_reply = std::function<void(const join_answer&)>;
   using sync_reply = std::function<void(group_error, const std::string& assigned)>;
 
-  /// Both outlive it.
+  /// Both arguments must outlive the group.
   group(const feed_settings& settings, group_memory& memory) : settings_(settings), memory_(memory) {}
 
-  /// `new_id`: for a member that has none. `confirms_id`: it can first be told this id, and comes again with it. Then a client that gives
-  /// up and tries again leaves no member behind.
+  /// `new_id`: for a member without an id. `confirms_id`: the client can first receive this id and then rejoin with it, so that an
+  /// abandoned attempt leaves no member behind.
   void join(member who, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply);
   /// `shares`: by member id, from the leader.
   void sync(const member_claim& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply);
@@ -106,22 +106,22 @@ class group {
   group_error leave(const member_claim& who, std::int64_t now_ms);
   /// A client that is no member, and says so with generation -1, may commit while the group is empty.
   group_error admit_commit(const member_claim& who, std::int64_t now_ms);
-  /// Removes the members that are late.
+  /// Removes the members that have timed out.
   void tick(std::int64_t now_ms);
-  /// Another node coordinates from now on: all who wait are told so.
+  /// Tells all waiting members that another node is now the coordinator.
   void resign();
 
   group_state state() const noexcept { return state_; }
   std::int32_t generation() const noexcept { return generation_; }
   const std::string& protocol() const noexcept { return protocol_; }
-  /// The leader first. They die with the next change.
+  /// The leader comes first. The pointers are valid until the next change.
   std::vector<const member*> members() const;
-  /// About what it takes of group_memory.
+  /// The group's approximate share of group_memory.
   std::size_t bytes() const noexcept;
   /// It has no member, and expects none.
   bool is_unused() const noexcept { return members_.empty() && promised_.empty(); }
 
-  /// Of a stable group, so that it goes on with the next coordinator. Of an empty one: "".
+  /// Encodes a stable group, so that the next coordinator can resume it. An empty group gives "".
   std::string encode() const;
   /// Into a new group. Throws decode_error.
   void restore(std::string_view encoded, std::int64_t now_ms);
@@ -151,11 +151,11 @@ class group {
   std::int32_t generation_ = 0;
   std::string protocol_;
   std::vector<session> members_;                      // the oldest first: it leads
-  std::map<std::string, std::int64_t> promised_;      // ids that were told, and until when they count
+  std::map<std::string, std::int64_t> promised_;      // issued ids and their expiry
   std::int64_t not_before_ms_ = 0, deadline_ms_ = 0;  // of this step of a rebalance
 };
 
-/// A partition of which a reader by HTTP has a batch.
+/// An HTTP consumer's claim on a partition, for one batch.
 struct lease {
   std::uint64_t number = 0;
   std::int64_t until_ms = 0;
@@ -166,7 +166,7 @@ struct consumer_group {
   group members;
   std::vector<offset_map> offsets;  ///< by system
   std::map<partition_key, lease> leases = {};
-  std::map<std::string, std::uint32_t> turns = {};  ///< by topic: the partition that is leased next
+  std::map<std::string, std::uint32_t> turns = {};  ///< by topic: the partition that is claimed next
   std::int32_t stored_generation = 0;
 
   /// nullptr: nothing is committed.
@@ -177,7 +177,7 @@ struct consumer_group {
     return at == nullptr ? 0 : at->offset;
   }
   bool has_committed(const topic& t) const;
-  /// A member subscribes to it, or has a batch of it.
+  /// Whether a member subscribes to the topic, or holds a batch of it.
   bool is_reading(const topic& t) const;
   /// Nothing of it is in use, or on disk.
   bool is_unused() const;
@@ -186,12 +186,13 @@ struct consumer_group {
 /// 1 to 255 bytes without control characters: it is part of a key on disk.
 bool is_group_name(std::string_view name) noexcept;
 
-/// All consumer groups of a process: their members, their committed offsets, and what readers by HTTP have not acknowledged yet.
+/// Manages all consumer groups of a process: members, committed offsets, and the unacknowledged batches of HTTP consumers.
 ///
-/// The node that leads the first shard coordinates. Offsets are notes in that shard of their topic's system, so they are as durable as its
-/// events. Memory runs ahead of the disk, and is read anew with each term: so call confirm() before a client is told an offset.
+/// The leader of the first shard is the coordinator. Offsets are stored in the first shard of their topic's system, so they are as durable
+/// as its events. The in-memory state runs ahead of the disk and is reloaded in each term, so call confirm() before returning an offset to
+/// a client.
 ///
-/// Of one thread; time is passed in. What is called `done` is called once, on any thread.
+/// Not thread-safe. The caller passes in the time. Each `done` is called once, on any thread.
 class coordinator {
  public:
   using outcome = std::function<void(group_error)>;
@@ -204,23 +205,23 @@ class coordinator {
   /// `stores`: the first shard of each system. They and the settings outlive it.
   coordinator(const feed_settings& settings, std::vector<feed_source*> stores) : settings_(settings), stores_(std::move(stores)) {}
 
-  /// Whether this node coordinates now. Reads the groups where it has just begun to, and forgets them where it has ended.
+  /// Whether this node is the coordinator. Loads the groups when it gains that role, and drops them when it loses it.
   bool is_active(std::int64_t now_ms);
-  /// Makes the group where it is missing. It goes again with a tick that finds it unused. nullptr: `why` says why.
+  /// Creates the group if needed; a later tick removes it if it is unused. On failure, returns nullptr and sets `why`.
   consumer_group* open(const std::string& name, std::int64_t now_ms, group_error& why);
   /// nullptr: there is none.
   consumer_group* find(const std::string& name);
   const std::map<std::string, consumer_group>& all() const noexcept { return groups_; }
 
-  /// Of a group that is there. `done` once they are durable, or with policy_violation where their texts have no room.
+  /// The group must exist. Calls `done` once the offsets are durable, or with policy_violation if their metadata do not fit.
   void commit(const std::string& name, const std::vector<commit_entry>& entries, outcome done);
   /// `done` once all that is in memory now is durable, and no other node has taken over.
   void confirm(outcome done);
-  /// With its offsets in one system, or in all. Refused while it has members.
+  /// Removes the group with its offsets in one system, or in all. Refused while it has members.
   void remove(const std::string& name, std::optional<std::size_t> system, outcome done);
   /// Stores its members if a rebalance has ended.
   void store_members(const std::string& name);
-  /// Ends sessions and leases whose time is over.
+  /// Expires sessions and claims.
   void tick(std::int64_t now_ms);
 
  private:

@@ -1,4 +1,4 @@
-// What the event feed may be told. Meanings and bounds are in config/settings.cpp; the defaults are these.
+// Event feed settings and their defaults. Descriptions and bounds are in config/settings.cpp.
 #pragma once
 
 #include <cstddef>

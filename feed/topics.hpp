@@ -1,4 +1,4 @@
-// Which topics there are, which events each of their partitions has, and where these are in the journal.
+// Topics, the assignment of events to partitions, and the index from partition offsets to the journal.
 //
 // FROZEN: readers keep offsets, so an event must stay in its partition for ever.
 #pragma once
@@ -79,10 +79,10 @@ struct partition_read {
 
 /// Finds the n-th event of a partition in the journal of one shard, without a second copy of any event on disk.
 ///
-/// An offset is how many events of the partition come before. So it follows from the journal alone, and is the same on every node. A
-/// checkpoint has these counts for one place in the journal: a read begins at the last one before its offset, and counts on.
+/// An event's offset is the number of earlier events in its partition. So it depends only on the journal, and is the same on every node. A
+/// checkpoint stores these counts for one journal position. A read counts forward from the last checkpoint before its offset.
 ///
-/// Of one thread. Reads throw what the source throws, and the index stays right.
+/// Not thread-safe. Exceptions from the source propagate, and leave the index consistent.
 class shard_index {
  public:
   /// `stride`: records between two stored checkpoints.

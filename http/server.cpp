@@ -120,7 +120,7 @@ std::shared_ptr<net::ssl::context> engine::tls() const {
   return tls_;
 }
 
-// Keys that are wrong keep no certificate from being renewed.
+// Invalid token keys must not prevent certificate renewal.
 void engine::reload_files() {
   std::exception_ptr failure;
   try {
@@ -202,10 +202,10 @@ void engine::take(io_loop& loop, tcp_socket socket) {
   made->start();
 }
 
-// 503 to one connection too many, without reading what it wants. Itself bounded: beyond that they are closed without a word.
+// Sends 503 to a connection over the limit, without reading its request. These are limited too; further ones are just closed.
 void engine::refuse(tcp_socket socket) {
   recorder.refused_connections.add();
-  if (tls()) return;  // it would take a greeting to say why
+  if (tls()) return;  // a response would need a TLS handshake
   constexpr std::size_t at_once_max = 64;
   if (!try_enter(refusing_, at_once_max)) return;
   struct refusal {
@@ -244,8 +244,8 @@ void engine::close_listener() {
   if (!acceptor_->is_open()) return;
   boost::system::error_code ec;
   if (!inherited_) {
-    // Connections that are in the queue would be reset with it: accept them, but not those that come meanwhile, for they may never end. (An
-    // inherited queue goes to the successor.)
+    // Closing would reset the connections in the backlog, so accept them, but not new arrivals, which may never stop. An inherited backlog
+    // passes to the successor process.
     acceptor_->non_blocking(true, ec);
     for (int queued = 0; queued < net::socket_base::max_listen_connections; ++queued) {
       auto& loop = next_loop();
@@ -336,9 +336,9 @@ void engine::stop() {
     for (const auto& s : all_sessions()) s->close();
     told.set_value();
   });
-  told.get_future().wait();  // what is posted to a loop that has ended stays there, and with it the session, and with that the engine
+  told.get_future().wait();  // work that is posted to a stopped loop never runs, and would leak its session and so the engine
   for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();  // the first one last: a connection's end is told there
-  slow.reset();                                                   // what came too late for join() holds its session, and that this engine
+  slow.reset();                                                   // tasks posted after join() hold their sessions, and so this engine
 }
 
 server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_link link)

@@ -1,10 +1,10 @@
-// The HTTP front door of one or several systems: listener, sessions and router behind one handle. Start here.
+// The HTTP server for one or several systems: listener, sessions and router behind one handle. Start here.
 //
-// A listener takes connections, a session (http/connection/session.hpp) reads, answers and times one connection on the thread that it is
-// given, the router (http/handlers/router.hpp) turns a request into an answer, an ask or a stream. No io thread ever waits for anything.
+// The listener accepts connections. A session (http/connection/session.hpp) serves one connection on its assigned thread. The router
+// (http/handlers/router.hpp) turns a request into a response, an ask or a stream. I/O threads never block.
 //
-// Thread-safety: start, drain and stop are called from the thread that owns the server (drain also from a signal thread).
-// The systems' doors and the metrics outlive stop(); answers that come later still are dropped safely.
+// Thread-safety: start, drain and stop are called from the thread that owns the server (drain also from a signal thread). The system
+// facades and the metrics outlive stop(); later results are dropped safely.
 #pragma once
 
 #include <cstdint>
@@ -24,28 +24,27 @@ namespace crema::http {
 
 class server {
  public:
-  /// Throws std::invalid_argument where a setting or a prefix makes no sense, or a certificate cannot be read.
-  /// `link`: to the issuer, for people who sign in there; it outlives the server. Without one, nobody does.
+  /// Throws std::invalid_argument for an invalid setting or prefix, or an unreadable certificate.
+  /// `link`: the connection to the issuer, which must outlive the server. Without it, there is no sign-in at the issuer.
   server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_link link = {});
   ~server();  ///< stops
   server(const server&) = delete;
   server& operator=(const server&) = delete;
 
-  /// Listens and runs its own threads. `inherited_socket`: a listening socket handed down (socket activation), owned from here on.
-  /// Throws std::runtime_error where the address cannot be had, std::invalid_argument where a setting makes no sense.
+  /// Listens and runs its own threads. `inherited_socket`: a listening socket handed down (socket activation), owned from here on. Throws
+  /// std::runtime_error if the address cannot be bound, std::invalid_argument for an invalid setting.
   void start(std::optional<int> inherited_socket = {});
 
   /// The port in use, also where 0 was asked for. 0 before start().
   std::uint16_t port() const noexcept;
 
-  /// Readiness goes DOWN, and each connection ends after its next answer; what comes is still accepted and answered.
+  /// Sets readiness to DOWN, and closes each connection after its next response. New connections are still served.
   void announce_end();
 
-  /// From now on management asks for this token. Any thread.
+  /// Replaces the management token. Thread-safe.
   void set_management_token(const std::string& token);
 
-  /// Reads certificates, and the keys that tokens are checked with, again. Throws std::invalid_argument, which names the setting; then what
-  /// it named stays as it was. Any thread.
+  /// Reloads certificates and token keys. Throws std::invalid_argument naming the setting, whose old value stays in use. Thread-safe.
   void reload_files();
 
   /// Only the keys for tokens. As reload_files.
@@ -58,7 +57,7 @@ class server {
   /// Ends what is left and joins the threads. Not from an io thread. Safe to call twice.
   void stop();
 
-  /// For another listener that lets in the same people, with the same certificate.
+  /// For another listener that shares this server's authentication and certificate.
   const class engine& shared() const noexcept { return *engine_; }
 
  private:

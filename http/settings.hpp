@@ -1,5 +1,4 @@
-// What the front door may be told. Every limit has a unit in its name. What can be set, and within which bounds, is in
-// config/settings.cpp, which fills this; the defaults are these.
+// HTTP server settings and their defaults. Every limit has a unit in its name. config/settings.cpp declares the settings and their bounds.
 #pragma once
 
 #include <cstddef>
@@ -18,21 +17,21 @@ struct server_settings {
   std::string listen = "127.0.0.1:8080";     ///< a numeric address or localhost; port 0: any free one, which server::port() tells
   unsigned threads = 0;                      ///< io threads; 0: one a core
   unsigned remote_query_threads = 16;        ///< that wait for other nodes
-  std::vector<std::string> trusted_proxies;  ///< "10.0.0.0/8", "::1": whose X-Forwarded-* and Forwarded are believed
+  std::vector<std::string> trusted_proxies;  ///< "10.0.0.0/8", "::1": whose X-Forwarded-* and Forwarded are trusted
 
   std::string certificate_file, key_file;  ///< PEM
-  std::string ocsp_file;                   ///< DER; what the authority says of the certificate. Empty: clients ask it themselves
-  std::string client_authority_file;       ///< PEM; a client without a certificate of this authority is refused. Empty: none is
-  std::uint32_t hsts_s = 0;                ///< for how long browsers shall come by https only; 0: they are not told
+  std::string ocsp_file;                   ///< OCSP response to staple, in DER; empty: no stapling
+  std::string client_authority_file;       ///< PEM; clients need a certificate of this CA. Empty: not required
+  std::uint32_t hsts_s = 0;                ///< HSTS max-age; 0: no header
 
   identity::token_settings tokens;
   identity::sign_in_settings sign_in;
-  std::filesystem::path machines_file;  ///< who comes with an API key or a certificate instead; empty: nobody
-  std::string permissions_file;         ///< what roles may do, in place of what the system declares; empty: that holds
-  std::filesystem::path audit_file;     ///< who managed, and who was refused; empty: nowhere
+  std::filesystem::path machines_file;  ///< clients with an API key or certificate; empty: none
+  std::string permissions_file;         ///< replaces the declared grants; empty: they apply
+  std::filesystem::path audit_file;     ///< empty: no audit log
   bool devices = false;                 ///< browsers sign in by one-time links
   bool owner_link = false;              ///< the start prints such a link, though a manager has a device
-  bool insecure = false;                ///< everybody who reaches the port may do everything, and that is meant
+  bool insecure = false;                ///< deliberately allows everything without authentication
 
   std::size_t connections_max = 10000;    ///< beyond: 503 and closed
   std::size_t body_bytes_max = 65536;     ///< 413
@@ -64,10 +63,10 @@ struct server_settings {
   std::span<const page_file> pages;  ///< what browsers are shown; none: the build left them out
 
   std::uint32_t request_read_timeout_ms = 10000;  ///< first byte to last byte of one request: 408
-  /// Longer than load balancers keep one: so it is they who close it, and no request of theirs meets a closed one.
+  /// Longer than load balancers' idle timeouts, so that they close first and never send a request on a closed connection.
   std::uint32_t keep_alive_idle_ms = 620000;
   std::uint32_t write_timeout_ms = 30000;      ///< one answer, or one piece of a stream
-  std::uint32_t request_time_limit_ms = 5000;  ///< deadline of an ask; a second later the front door gives up waiting
+  std::uint32_t request_time_limit_ms = 5000;  ///< deadline of an ask; a second later the server gives up waiting
   std::uint32_t drain_delay_ms = 1000;         ///< how long the server announces its end before it drains
   std::uint32_t drain_limit_ms = 30000;
   std::uint32_t drain_idle_ms = 1000;  ///< how long an idle connection may still send a request while draining
@@ -78,7 +77,7 @@ struct server_settings {
 
   double rate_requests_per_s = 0;  ///< 0: off
   std::uint32_t rate_burst = 100;
-  std::vector<std::string> role_limits;      ///< "customer=5": requests a second of each who has this role; of several, the highest counts
+  std::vector<std::string> role_limits;      ///< "customer=5": requests per second and principal; the highest of its roles applies
   std::uint32_t guest_requests_per_s = 200;  ///< of all guests at one address; 0: no limit
   std::size_t guest_open_max = 300;          ///< in place of open_per_client_max, for all guests at one address
 

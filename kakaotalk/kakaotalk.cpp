@@ -38,7 +38,7 @@ const std::string& setting_text(const system_settings& settings, const std::stri
   return std::get<std::string>(settings.at("kakaotalk." + name));
 }
 
-// "Made.ko=READY_KO, Made=READY". Nothing: it is not of this form.
+// "Made.ko=READY_KO, Made=READY". Returns nullopt for any other format.
 std::optional<std::map<std::string, std::string>> parse_templates(std::string text) {
   std::map<std::string, std::string> codes;
   std::erase(text, ' ');
@@ -98,7 +98,7 @@ http_request make_message(const notification& n, const call_context& x) {
 // Without resultMessage: it may quote the phone number, and reasons are logged.
 std::string reason_of(int code) { return "it answered with the result code " + std::to_string(code); }
 
-// What holds for every request. Nothing: the body has a result of this one.
+// Handles the responses common to all requests. Returns nullopt if the body has a specific result.
 std::optional<call_verdict> general_verdict(const http_response& r, const json& body) {
   const auto answered = "it answered " + std::to_string(r.status);
   if (r.status == 401 || r.status == 403) return call_verdict::unauthorized(answered + "; check kakaotalk.secretKeyFile");
@@ -133,7 +133,7 @@ std::string korean_time(timestamp at, std::chrono::hours shift) {
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M", gmtime_r(&seconds, &parts))};
 }
 
-// The service demands a period. This one is wide enough for a wrong clock, and for a first try that came late.
+// The service demands a period. This one is wide enough for a wrong clock, and for a first attempt that came late.
 http_request make_lookup(const notification&, const call_context& x) {
   return {"GET", messages_path(x) + "?" +
                      form_encoded({{"senderGroupingKey", std::string(x.key)},

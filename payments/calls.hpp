@@ -1,4 +1,4 @@
-// The calls that each provider declares, and the commands that their results are.
+// The calls that each provider declares, and their result commands.
 #pragma once
 
 #include <concepts>
@@ -12,7 +12,7 @@
 
 namespace crema::payments {
 
-/// To a checkout; also of a webhook, and of an entry of the provider's list.
+/// Sent to a checkout for a call's result, a webhook, or an entry of the provider's list.
 struct note_statement : command<"note_payment_statement", statement> {};
 /// To an unmatched payment.
 struct note_unmatched : command<"note_unmatched_payment", statement> {};
@@ -34,14 +34,14 @@ struct is_confirmed {
 struct create_session : call<"create_payment_session", subject, description, expires_at> {};
 struct fetch_session : call<"fetch_payment_session", subject> {};
 struct confirm_session : call<"confirm_payment_session", subject> {};
-/// Ends the session if it is still open, and states what became of it.
+/// Ends the session if it is still open, and reports its outcome.
 struct close_session : call<"close_payment_session", subject, is_confirmed> {};
 struct create_refund : call<"create_refund", subject, refund> {};
 struct fetch_refunds : call<"fetch_refunds", subject> {};
 struct create_unmatched_refund : call<"create_unmatched_refund", subject, refund> {};
 struct fetch_unmatched_refunds : call<"fetch_unmatched_refunds", subject> {};
 
-/// The command that a call's result is.
+/// The result command of a call.
 template <class Call>
 using result_of = std::conditional_t<std::same_as<Call, create_unmatched_refund> || std::same_as<Call, fetch_unmatched_refunds>,
                                      note_unmatched, note_statement>;
@@ -63,7 +63,7 @@ struct cursor {
   std::string cursor;
   static field_list fields() { return {field<&cursor::cursor>("cursor")}; }
 };
-/// Those with a reference of Crema's form.
+/// The entries whose reference has Crema's format.
 struct entries {
   std::vector<provider_statement> entries;
   static field_list fields() { return {field<&entries::entries>("entries").items(0, page_size)}; }

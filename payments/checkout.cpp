@@ -22,13 +22,13 @@ constexpr std::int64_t poll_ms_max = 6 * 3'600'000;
 
 bool needs_polling(const checkout& s) { return s.has_live_session || s.has_unsettled(); }
 
-// What takes days is asked about less and less often.
+// The polling interval grows for operations that take days.
 milliseconds poll_delay(const checkout& s, const given& g) {
   const auto since = s.refunds.empty() ? s.expires_at : s.refunds.back().requested_at;
   return milliseconds(std::max(g.setting<std::int64_t>(poll_setting), std::min((g.now.ms - since.ms) / 4, poll_ms_max)));
 }
 
-// The next poll is due after an answer, never after a question: polls do not pile up behind a provider that is down.
+// The next poll is scheduled after a response, not after a request, so polls do not pile up while a provider is down.
 outcome with_timers(const checkout& before, checkout_step&& d, bool is_answer = false) {
   auto o = std::move(d.decided);
   if (is_waiting(before) && !is_waiting(d.s)) o = std::move(o).cancelling_timer(expiry_timer);
@@ -47,7 +47,7 @@ void send_refund(checkout_step& d, std::int64_t amount, std::int64_t due, refund
   d.call<create_refund>(by::refund, wanted);
 }
 
-// What an earlier failure has left due is not sent again: the shop may have returned it in another way.
+// An amount that an earlier failure left due is not sent again: the shop may have returned it in another way.
 void refund_up_to(checkout_step& d, std::int64_t due, refund_cause cause) {
   if (due > d.s.refund_due) send_refund(d, due - d.s.refund_due, due, cause);
 }
@@ -109,8 +109,8 @@ void note_paid(checkout_step& d, const provider_statement& told) {
     d.record<checkout_paid_late>(payment_id{told.payment_id}, session_id{told.session_id});
 }
 
-// A refund that the checkout has not asked for may replace one whose failure it has not heard of. Taken as a further refund, it would make
-// the amount due twice. Only the whole list tells which it is.
+// An unrequested refund may replace one whose failure is not known here yet. Counting it as an additional refund would double the amount
+// due. Only the complete list distinguishes the two cases.
 bool may_replace_another(const checkout& s, const std::vector<refund_entry>& changes) {
   refund_ledger after = s;
   for (const auto& changed : changes) after.put(changed);
@@ -188,7 +188,7 @@ result<outcome> decide(const checkout&, const open_checkout& c, const given& g) 
   return std::move(d.decided).then_after(expiry_timer, milliseconds(lifetime_ms), expire_checkout{});
 }
 
-// The call and the timer of a step that is undone have never left.
+// The call and the timer of an undone step were never released.
 result<outcome> decide(const checkout& s, const void_checkout&, const given& g) {
   if (g.exists && s.status == checkout_status::opening && s.sessions == 0) return record_event(checkout_voided{});
   return decide(s, cancel_checkout{}, g);
@@ -223,7 +223,7 @@ result<outcome> decide(const checkout& s, const poll_checkout&, const given& g) 
   return std::move(d.decided);
 }
 
-// Only the customer and the provider know the reference, and hints_max bounds what they can cause.
+// Only the customer and the provider know the reference, and hints_max bounds the requests that they can trigger.
 result<outcome> decide(const checkout& s, const follow_hint& c, const given& g) {
   if (!g.exists || c.reference != s.reference) return rejection::no_such("checkout");
   if (s.hints >= hints_max || !(s.has_live_session || (is_paid(s) && c.is_about_refund))) return nothing();

@@ -12,17 +12,17 @@
 namespace crema::payments {
 
 inline constexpr std::int64_t sessions_max = 10;          ///< of one checkout: a decline may end one
-inline constexpr std::int64_t hints_max = 30;             ///< that make one checkout ask its provider; polling goes on
+inline constexpr std::int64_t hints_max = 30;             ///< hints that trigger a query, per checkout; polling continues
 inline constexpr std::size_t requested_refunds_max = 50;  ///< refund_checkout leaves room in the list for a cancel and for retries
 
 enum class refund_summary : std::uint8_t { none, pending, unknown, failed, succeeded };
 constexpr auto texts(refund_summary) { return one_of("None", "Pending", "Unknown", "Failed", "Succeeded"); }
 
-/// With the provider's records. None: nothing is paid. Due: the next reconciliation compares it.
+/// The comparison with the provider's records. None: nothing is paid. Due: the next reconciliation compares it.
 enum class comparison_status : std::uint8_t { none, due, equal, different };
 constexpr auto texts(comparison_status) { return one_of("None", "Due", "Equal", "Different"); }
 
-/// One line of a book: an amount as the checkout has it, and as the provider has it.
+/// One line of a book: the checkout's amount and the provider's amount.
 struct amounts {
   std::int64_t ours = 0, theirs = 0;
   static field_list fields() { return {field<&amounts::ours>("ours"), field<&amounts::theirs>("theirs")}; }
@@ -39,7 +39,7 @@ struct confirm_requested : event<"PaymentConfirmRequested"> {};
 struct result_unknown : event<"PaymentResultUnknown", reason> {};
 /// It is now Pending or Unknown.
 struct refund_unsettled : event<"RefundUnsettled", refund> {};
-/// The statement names this checkout's number, but is about other money.
+/// The statement names this checkout's number, but is about another payment.
 struct payment_unmatched : event<"PaymentUnmatched", statement> {};
 /// By how much the amounts have changed since the comparison before.
 struct payment_compared : event<"PaymentCompared", amounts> {};
@@ -72,12 +72,12 @@ struct checkout_progress {
 struct checkout : state<"checkout", status<checkout_status>, provider, reference, price, description, expires_at, page_url, session_id,
                         payment_id, reason, refund_due, refund_ledger, checkout_progress, is_confirmed> {};
 
-/// It was voided, or has only passed on statements about other money.
+/// It was voided, or has only passed on statements about other payments.
 inline bool archived(const checkout& s) { return s.reference.empty(); }
 /// Whether it has recorded neither checkout_paid nor checkout_closed.
 inline bool is_waiting(const checkout& s) { return s.status <= checkout_status::expiring; }
 inline bool is_paid(const checkout& s) { return !s.payment_id.empty(); }
-/// What failed refunds have left due.
+/// The amount still due because of failed refunds.
 inline std::int64_t outstanding(const checkout& s) { return s.refund_due - s.waived - s.committed(); }
 
 void evolve(checkout&, const checkout_requested&);
@@ -109,7 +109,7 @@ struct is_about_refund {
 };
 /// From a browser or an unsigned webhook: only a reason to ask the provider.
 struct follow_hint : command<"follow_payment_hint", reference, is_about_refund> {};
-/// A reconciliation has not found it equal, so it asks the provider itself.
+/// Sent if a reconciliation found no match. The checkout then queries the provider itself.
 struct audit_checkout : command<"audit_checkout"> {};
 struct retry_refund : command<"retry_refund"> {};
 struct waive_refund : command<"waive_refund"> {};

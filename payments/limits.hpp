@@ -1,4 +1,4 @@
-// Which amounts a provider takes, and Stripe's units. Sources: Stripe's "Supported currencies" and Toss Payments' error codes. Pure.
+// Which amounts a provider accepts, and Stripe's units. Sources: Stripe's "Supported currencies" and Toss Payments' error codes. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace crema::payments {
 
 inline constexpr char stripe_name[] = "stripe", toss_name[] = "toss";
 
-/// Invalid, naming `field`, if the provider does not take this payment.
+/// Invalid, naming `field`, if the provider does not accept this payment.
 std::optional<rejection> check_price(std::string_view provider_name, const money& m, const std::string& field);
 /// The same, if it cannot express this amount. This also applies to a refund.
 std::optional<rejection> check_unit(std::string_view provider_name, const money& m, const std::string& field);

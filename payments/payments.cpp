@@ -1,4 +1,4 @@
-// What payments add to a system. Start here.
+// Declares the payment contexts, services and settings. Start here.
 #include <crema/payments.hpp>
 
 #include <optional>
@@ -32,7 +32,7 @@ void declare_settings(system_builder& s, std::string return_path) {
              "The page to which a customer returns from the provider. {number} is the checkout's number.", 1, 255});
   // Stripe's sessions live for at most 24 hours, and stripe.cpp adds a margin.
   s.setting({expiry_setting, std::int64_t{900'000}, "How long a customer has to pay.", 1000, 22 * 3'600'000});
-  // Toss wants the confirm within 10 minutes.
+  // Toss requires the confirm within 10 minutes.
   s.setting({poll_setting, std::int64_t{60'000}, "How often an open checkout asks its provider, in case a webhook is lost.", 100, 300'000});
 }
 

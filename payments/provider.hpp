@@ -1,4 +1,4 @@
-// What the two providers' requests and readers share. Pure.
+// Helpers shared by both providers' requests and response readers. Pure.
 //
 // A reader throws std::runtime_error where an answer is not as documented. The runtime then tries again, and in the end the result is
 // unknown: an answer that cannot be read never counts as a failure.
@@ -27,9 +27,9 @@ void declare_stripe(service_builder service);
 void declare_toss(service_builder service);
 
 json parse_json(std::string_view body);
-/// Null if it is missing, or `object` is none.
+/// Null if the member is missing or `object` is not an object.
 const json& member(const json& object, std::string_view name);
-/// Empty if the member is no text.
+/// Empty if the member is not a string.
 std::string text_or_empty(const json& object, std::string_view name);
 /// An id or a status: 1 to 255 characters.
 std::string required_text(const json& object, std::string_view name);
@@ -53,7 +53,7 @@ std::string return_url_of(const subject& c, const system_settings& settings);
 /// Reads that request.
 webhook_verdict read_return(const webhook_context& x);
 
-/// The call's own names, and nothing that the provider has said.
+/// A statement with only the call's identifiers, and no data from the provider.
 provider_statement blank_statement(const subject& c);
 /// `told` as the answer to the call. Throws if it is about another reference.
 provider_statement answer_to(const subject& c, provider_statement told);
@@ -63,7 +63,7 @@ call_verdict succeeded_with(const Call& c, provider_statement told) {
   return call_verdict::succeeded(compose<result_of<Call>>(statement{answer_to(c, std::move(told))}));
 }
 
-/// The provider has certainly not done it. `state` is what follows for the session.
+/// The provider definitely did not execute the call. `state` is the resulting session state.
 template <class Call>
 call_verdict failed_with(const Call& c, const std::string& why, session_state state = session_state::unstated) {
   auto told = blank_statement(c);

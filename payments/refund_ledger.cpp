@@ -13,8 +13,8 @@ bool is_same_refund(const refund_entry& a, const refund_entry& b) {
   return (!a.key.empty() && a.key == b.key) || (!a.provider_id.empty() && a.provider_id == b.provider_id);
 }
 
-// The statuses are declared in the order in which they can follow each other. But a failure that the provider has given no id was only
-// concluded, so the provider's word overrules it.
+// The statuses are declared in the order in which they can follow each other. But a failure without a provider id was only inferred, so the
+// provider's statement overrides it.
 bool moves_forward(const refund_entry& known, const refund_entry& told) {
   return told.status > known.status || (known.provider_id.empty() && !told.provider_id.empty());
 }

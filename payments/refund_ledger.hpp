@@ -15,7 +15,7 @@ struct refund_ledger {
   std::int64_t sum_of(refund_status status) const noexcept;
   /// Pending or succeeded.
   std::int64_t at_provider() const noexcept;
-  /// All that have not failed. Only the rest of a payment can be refunded.
+  /// The sum of the refunds that have not failed. Only the rest of a payment can be refunded.
   std::int64_t committed() const noexcept;
   /// Whether the provider has to be asked about one of them.
   bool has_unsettled() const noexcept;

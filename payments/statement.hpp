@@ -1,5 +1,5 @@
-// What a provider has said about one payment, in terms that both providers share. Results of calls, webhooks and the entries of a
-// provider's list all become a statement, so a decider needs one rule for all of them, in any order.
+// A provider-neutral report about one payment. Results of calls, webhooks and the entries of a provider's list all become a statement, so a
+// decider needs one rule for all of them, in any order.
 #pragma once
 
 #include <cstddef>

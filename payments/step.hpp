@@ -21,7 +21,7 @@ struct step {
     evolve(s, e);
     decided.events.push_back(value::of(std::move(e)));
   }
-  /// To the provider of this payment, whatever the settings say by now.
+  /// Calls this payment's provider, even if the settings have changed since.
   template <class Call, class... From>
   void call(statement_source answered_as, const From&... from) {
     decided.calls.push_back({value::of(compose<Call>(s, source{answered_as}, from...)), s.provider});

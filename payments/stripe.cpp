@@ -19,7 +19,7 @@ using form = std::vector<std::pair<std::string, std::string>>;
 constexpr char api_version[] = "2026-08-26.dahlia";  // stripe-mock checks requests against this one
 constexpr char reference_key[] = "crema_reference", refund_key[] = "crema_refund";
 constexpr std::int64_t signature_tolerance_s = 300;
-// Stripe wants a session to live for 30 minutes from when the request arrives, which may be as late as the checkout's expiry.
+// Stripe requires a session to live for 30 minutes from when the request arrives, which may be as late as the checkout's expiry.
 constexpr std::int64_t session_margin_s = 3600;
 constexpr std::int64_t clock_margin_s = 120;
 constexpr std::int64_t refund_fails_within_s = 30 * 24 * 3600;
@@ -44,7 +44,7 @@ std::string error_code(const http_response& r) {
   return code.empty() ? text_or_empty(member(body, "error"), "type") : code;
 }
 
-// Nothing: the response is a 200, or Stripe's final refusal.
+// Returns nullopt for a 200 or a final rejection.
 std::optional<call_verdict> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
@@ -62,7 +62,7 @@ std::optional<call_verdict> unsettled(const http_response& r) {
 std::string refusal(const http_response& r) { return describe_error(r, error_code(r)); }
 bool is_missing(const http_response& r) { return r.status != 200 && error_code(r) == "resource_missing"; }
 
-// Of a member that may be expanded.
+// The id of a member that may be expanded.
 std::string id_of(const json& object, std::string_view name) {
   const auto& found = member(object, name);
   return found.is_object() ? required_text(found, "id") : text_or_empty(object, name);
@@ -120,7 +120,7 @@ void add_own_refund(provider_statement& told, const subject& c, const json& item
   if (told.payment_id != c.payment_id) throw std::runtime_error("the refund belongs to another payment");
 }
 
-// Nothing: it is not of a checkout. A refund that was made in Stripe's dashboard has the reference only in its payment.
+// Returns nullopt if the refund belongs to no checkout. A refund that was made in Stripe's dashboard has the reference only in its payment.
 std::optional<provider_statement> of_refund(const json& item) {
   provider_statement told{.provider = stripe_name, .reference = reference_in_metadata(item)};
   if (told.reference.empty()) told.reference = reference_in_metadata(member(item, "payment_intent"));
@@ -265,7 +265,7 @@ call_verdict read_list(const list_payments& c, const http_response& r, const cal
   return call_verdict::succeeded(std::move(page));
 }
 
-// Empty: it is authentic. The header has several v1 while a secret is being rolled, and may have other items.
+// Returns "" if the signature is valid. The header has several v1 while a secret is being rolled, and may have other items.
 std::string signature_mistake(const webhook_context& x) {
   const auto header = x.request.header("Stripe-Signature");
   if (!header) return "The header Stripe-Signature is missing.";

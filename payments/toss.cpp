@@ -49,7 +49,7 @@ std::string error_code(const http_response& r) {
 
 std::string refusal(const http_response& r) { return describe_error(r, error_code(r)); }
 
-// Nothing: the response is a 200, or Toss's final refusal.
+// Returns nullopt for a 200 or a final rejection.
 std::optional<call_verdict> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
@@ -104,7 +104,7 @@ provider_statement of_response(const http_response& r, const std::string& paymen
   return told;
 }
 
-// Nothing: the response has the payment.
+// Returns nullopt if the response contains the payment.
 template <class Call>
 std::optional<call_verdict> not_fetched(const Call& c, const http_response& r) {
   if (auto verdict = unsettled(r)) return verdict;

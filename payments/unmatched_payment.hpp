@@ -34,8 +34,8 @@ inline bool is_unresolved(const unmatched_payment& s) { return s.status == unmat
 void evolve(unmatched_payment&, const unmatched_refund_changed&);
 inline void evolve(unmatched_payment& s, const unmatched_payment_accepted&) { s.status = unmatched_status::accepted; }
 
-/// Its number is a hash of the provider's id, since the order's number may have been given again. FROZEN. It has 48 bits, so that a
-/// browser reads it exactly.
+/// Its number is a hash of the provider's id, since the order's number may have been reused. FROZEN. It has 48 bits, so that a browser
+/// reads it exactly.
 std::uint64_t unmatched_number(const provider_statement& told);
 
 struct refund_unmatched : command<"refund_unmatched_payment"> {};

@@ -12,7 +12,7 @@ logged_options log_options_of(const node_store_options& options) {
   auto o = options.log;
   o.log.read_only = options.state.read_only;
   o.log.reserve_bytes = options.state.reserve_bytes;
-  // So much that neither a flush nor what is under way ever lacks the room of what is only kept.
+  // Enough that retained segments never take space that a flush or work in progress needs.
   o.log.kept_leave_bytes = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;
   o.open_copy = [of = options.state](const std::filesystem::path& copy) mutable {
     of.preallocate_bytes = 0;

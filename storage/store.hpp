@@ -1,11 +1,10 @@
 // The storage port: ordered tables of bytes with one writer and many readers at a committed state. Nothing above it knows LMDB.
 //
-// Behind it: logged/ (a node's: a log before a state store), lmdb/ (the state on a disk), memory/ (same contract, for simulation), faulty/
-// (wraps one and injects failures).
-// Layout of keys and values: storage/tables/layout.hpp and docs/formats/.
+// Implementations: logged/ (a log in front of a state store, as nodes use), lmdb/ (on disk), memory/ (for simulation), faulty/ (injects
+// failures). Layout of keys and values: storage/tables/layout.hpp and docs/formats/.
 //
-// Thread-safety: read() from any thread; write() from one thread at a time. A snapshot belongs to the thread that took it, is
-// short, and is never held across messages. Views returned by a snapshot or cursor die with it (or with the next cursor step).
+// Thread-safety: read() from any thread; write() from one thread at a time. A snapshot belongs to the thread that took it, is short, and is
+// never held across messages. Views returned by a snapshot or cursor are valid until it is destroyed or the cursor moves.
 #pragma once
 
 #include <chrono>
@@ -31,11 +30,11 @@ enum class storage_errc : std::uint8_t {
   full,         ///< no space left on the disk, or the map's limit is reached
   io,           ///< a write or a sync failed: what is on disk is not known, the node must stop and recover
   locked,       ///< another process has this directory open
-  corrupt,      ///< what was read cannot be right
+  corrupt,      ///< the data are invalid
   format,       ///< written by another version, or not a crema directory
   unsupported,  ///< a key is too long, or the file system cannot do what LMDB needs
-  stopped,      ///< the caller asked for the end of what was under way
-  expired,      ///< a snapshot was held for too long; read on, or anew, with another one
+  stopped,      ///< cancelled by the caller
+  expired,      ///< a snapshot was held too long; continue or retry with a new one
   outdated,     ///< a copy cannot be brought up to date from here
 };
 
@@ -65,8 +64,8 @@ inline bool is_valid_key(std::string_view key) noexcept { return !key.empty() &&
                                                      std::to_string(max_key_bytes) + " bytes.");
 }
 
-/// Stands before the first key at first, and after prev() found none; next() goes to the first key from there.
-/// A cursor of a transaction may be stepped after a put or erase: it goes on from its key, also if that is gone.
+/// Starts before the first key, and returns there when prev() fails; next() then moves to the first key. A transaction's cursor stays valid
+/// after a put or erase: it continues from its key, even if that key was erased.
 class cursor {
  public:
   virtual ~cursor() = default;
@@ -80,7 +79,7 @@ class cursor {
   virtual std::string_view value() const = 0;
 };
 
-/// Where a store bounds what it keeps for its readers, an old snapshot and its cursors throw storage_error (expired) when they are asked.
+/// If a store limits the data that it retains for readers, an old snapshot and its cursors throw storage_error (expired).
 class snapshot {
  public:
   virtual ~snapshot() = default;
@@ -96,31 +95,31 @@ class snapshot {
   }
 };
 
-/// Sees its own changes. Without commit() it leaves no trace. What its get() returned dies with the next put or erase.
+/// Reads its own writes, and is rolled back without commit(). A result of get() is valid until the next put or erase.
 class transaction : public snapshot {
  public:
   virtual void put(table t, std::string_view key, std::string_view value) = 0;  ///< the key has 1 … max_key_bytes bytes
-  virtual void erase(table t, std::string_view key) = 0;                        ///< what is not there stays so
-  /// Returns once everything is on disk. Throws storage_error; then nothing of it may be taken as done.
+  virtual void erase(table t, std::string_view key) = 0;                        ///< ignores a missing key
+  /// Returns once everything is on disk. Throws storage_error; then no change may be treated as committed.
   virtual void commit() = 0;
 };
 
 enum class shortage : std::uint8_t {
   none,
-  disk,   ///< the disk's room
-  limit,  ///< what the store may grow to
+  disk,   ///< free disk space
+  limit,  ///< the store's size limit
 };
 
 struct store_usage {
   std::uint64_t bytes_used = 0;                ///< pages in use
-  std::uint64_t bytes_limit = 0;               ///< what the store may grow to …
-  shortage limited_by = shortage::disk;        ///< … and what keeps it from more
-  std::uint64_t memory_bytes = 0;              ///< of what is committed and not in its place yet
-  bool slows_commits = false;                  ///< as more is committed than can be put in its place
-  std::chrono::nanoseconds commits_waited{0};  ///< for that, together, since the store was opened
+  std::uint64_t bytes_limit = 0;               ///< the size to which the store can grow
+  shortage limited_by = shortage::disk;        ///< the cause of that limit
+  std::uint64_t memory_bytes = 0;              ///< committed but not yet flushed
+  bool slows_commits = false;                  ///< commits are delayed because flushes fall behind
+  std::chrono::nanoseconds commits_waited{0};  ///< total delay since the store was opened
 };
 
-/// Where a scrub goes on: at this key. A new one stands at the beginning.
+/// The key at which a scrub resumes. The default is the beginning.
 struct scrub_position {
   table where = table::journal;
   std::string key;
@@ -129,7 +128,7 @@ struct scrub_position {
 struct scrubbed {
   std::uint64_t bytes = 0;           ///< looked at
   std::vector<std::string> damaged;  ///< one sentence each: the place, and what to do
-  bool ended = false;                ///< with this, all of it has been looked at once; the position is at the beginning again
+  bool ended = false;                ///< a full pass is complete; the position is back at the beginning
 };
 
 class store {
@@ -137,38 +136,38 @@ class store {
   virtual ~store() = default;
   virtual std::unique_ptr<snapshot> read() const = 0;
   virtual std::unique_ptr<transaction> write() = 0;
-  /// False: no commit that has ended left a key that begins with `prefix`, whatever a snapshot would cost to say so. Any thread.
+  /// A cheap test without a snapshot. False guarantees that no committed key begins with `prefix`. Thread-safe.
   virtual bool may_have(table /*t*/, std::string_view /*prefix*/) const noexcept { return true; }
   /// A hot, consistent copy of everything committed. `directory` is new or empty. Blocks; ends soon after `stop` is asked for.
   /// Throws storage_error: full (the copy would take room that the store wants free), stopped, unsupported, io.
   virtual void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const = 0;
-  /// Brings what copy_to made, and nobody committed to since, up to everything committed now. At any moment that copy is whole, as of one
-  /// commit, whatever ends this. Blocks; ends soon after `stop` is asked for.
-  /// Throws storage_error: outdated (only a whole copy helps), unsupported, locked, full, stopped, io.
+  /// Updates an unmodified copy from copy_to to the latest commit. The copy stays consistent, as of some commit, even if this is
+  /// interrupted. Blocks; returns soon after a stop request.
+  /// Throws storage_error: outdated (a full copy is needed), unsupported, locked, full, stopped, io.
   virtual void update_copy(const std::filesystem::path& /*directory*/, const std::stop_token& /*stop*/) const {
     throw storage_error(storage_errc::unsupported, "This store has no log for an incremental copy; make a full copy.");
   }
-  /// Of a replica: the write sets of its committed entries from index `from` on, without a gap. It ends at the present one, or once those
-  /// after the first have `bytes_max`. Empty: its log does not have them all. Any thread.
+  /// Replicas only: the write sets of consecutive committed entries from index `from`. Stops at the latest entry, or when those after the
+  /// first reach `bytes_max`. Empty if the log lacks any of them. Thread-safe.
   virtual std::vector<std::string> read_commits(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) const { return {}; }
   virtual store_usage usage() const = 0;
-  /// What there is no more of, beyond what is under way needs: then nothing new should begin. Any thread, at the price of a load.
+  /// The resource that suffices only for work in progress, if any. No new work should start then. Thread-safe; costs an atomic load.
   virtual shortage short_of() const noexcept = 0;
   bool has_room() const noexcept { return short_of() == shortage::none; }
-  /// Looks whether there is room again, as each commit does. Call now and then: where nothing begins, nothing commits.
+  /// Rechecks free space, as each commit does. Call it periodically, since there are no commits while new work is refused.
   virtual void make_room() noexcept = 0;
-  /// Why what is there may not be whole: it is a copy of a file that was being written, or cut short. Empty: nothing speaks for that.
-  /// Then nothing can be written before accept(), which is called once all of it was checked (storage/maintenance: check_whole).
+  /// Why the data may be inconsistent (a copy of a file in use, or a truncated file); empty if there is no such sign. Writes are then
+  /// refused until accept(), which follows a full verification (storage/maintenance: check_whole).
   virtual std::string doubt() const { return {}; }
   virtual void accept() {}
-  /// Looks at some `bytes` of what lies on the disk, whether it is still what was written, and moves the position behind them. What is
-  /// damaged is told and passed over. Any thread; short, but for the disk. Here: nothing lies on a disk.
+  /// Verifies about `bytes` of stored data and advances the position. Reports and skips corrupt data. Thread-safe; fast apart from disk
+  /// I/O. The default is for stores without a disk.
   virtual scrubbed scrub(scrub_position& /*from*/, std::uint64_t /*bytes*/) const { return {0, {}, true}; }
   /// Gives memory of cached pages back to the system. Call when idle.
   virtual void trim() noexcept {}
 };
 
-/// Base of a store in front of another one: it passes on all that is not overridden.
+/// Base class for store decorators: forwards every call that is not overridden.
 class wrapping_store : public store {
  public:
   explicit wrapping_store(std::shared_ptr<store> below) : below_(std::move(below)) {}

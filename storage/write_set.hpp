@@ -1,6 +1,6 @@
-// What a commit changes, as it stands in an entry of the log. FROZEN: docs/formats/log.md.
+// The changes of one commit, as encoded in a log entry. FROZEN: docs/formats/log.md.
 //
-// A change is a byte (the table; 128 more where the key is erased), the key, and the value where it is put, both with their lengths.
+// A change is one byte (the table, plus 128 for an erase), the key and, for a put, the value. Key and value are length-prefixed.
 #pragma once
 
 #include <cstdint>
@@ -56,8 +56,7 @@ void visit_changes(std::string_view encoded, Visit visit) {
   }
 }
 
-/// For sorting changes: the first bytes of a key, as numbers that compare as it does. What it lacks is zero, so keys with equal prefixes
-/// may differ.
+/// The first bytes of a key, zero-padded, as integers that sort like the key. Keys with equal prefixes may differ.
 struct key_prefix {
   std::uint64_t first = 0, second = 0;
 

@@ -2,7 +2,7 @@
 crema_library(testkit/rules LINKS core)
 crema_library(testkit LINKS testkit_rules actors http storage cluster_member config payments PRIVATE_LINKS xxhash::xxhash)
 
-# The disk that can fail is compiled apart, for tests of storage. As objects, its file calls come before the C library's.
+# The faulty disk is compiled separately, for storage tests. Linked as objects, its file calls override the C library's.
 file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)
 add_library(${crema_prefix}faulty_disk OBJECT ${disk_sources})
 target_link_libraries(${crema_prefix}faulty_disk PRIVATE crema_flags)

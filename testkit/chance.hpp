@@ -1,4 +1,4 @@
-// Everything that a run leaves to chance, by its seed.
+// The seeded source of all randomness in a run.
 #pragma once
 
 #include <cstdint>

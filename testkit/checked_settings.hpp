@@ -1,4 +1,4 @@
-// What a test says about settings, checked against the declaration as `crema serve` checks an operator's.
+// Validates a test's settings against the declaration, as `crema serve` does.
 #pragma once
 
 #include <string>

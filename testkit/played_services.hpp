@@ -20,7 +20,7 @@ namespace crema::testing {
 
 class played_services final : public service_transport {
  public:
-  /// For a node that starts. The tries of the one before are forgotten. Both arguments live as long as that node.
+  /// Call it when a node starts. The previous node's attempts are dropped. Both arguments live as long as that node.
   void serve(const actors::clock& time, const std::map<std::string, service_secrets>& secrets) {
     time_ = &time;
     secrets_ = &secrets;
@@ -39,8 +39,8 @@ class played_services final : public service_transport {
     return {};
   }
 
-  /// Handles one try that was sent or has timed out. False: there is none. It runs outside any actor, so what a responder throws reaches
-  /// the test.
+  /// Handles one attempt that was sent or has timed out. Returns false if there is none. It runs outside any actor, so a responder's
+  /// exception reaches the test.
   bool respond() {
     if (!time_outs_.empty() && time_outs_.begin()->first <= time_->steady_ms()) {
       time_outs_.extract(time_outs_.begin()).mapped()({.trouble = "no response in time"});

@@ -13,7 +13,7 @@ namespace crema::sim {
 struct replay {
   std::uint64_t seed = 1;
   std::size_t nodes = 1;
-  std::optional<std::vector<std::size_t>> commands;  ///< the positions of those that are sent, ascending; nothing: all
+  std::optional<std::vector<std::size_t>> commands;  ///< the positions of the commands to send, ascending; nullopt: all
   fault_list faults;
 };
 

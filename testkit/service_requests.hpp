@@ -1,4 +1,4 @@
-// What test_node and the simulation share to play external services.
+// Helpers for simulating external services, shared by test_node and the simulation.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// Links between replicas in virtual time: what is sent is lost, late, doubled, overtaken or cut off, as the seed has it.
+// A network between replicas in virtual time. The seed decides which messages are lost, delayed, duplicated, reordered or cut off.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,9 @@ class simulated_network {
   struct delivery {
     cluster::replica_id from = 0, to = 0;
     std::string payload;
-    std::filesystem::path state = {};  ///< came before it, if no later one has taken its place
+    std::filesystem::path state = {};  ///< a snapshot that arrived before it, unless a later one replaced it
     std::uint64_t snapshot = 0;
-    std::uint32_t channel = 0;  ///< the nodes' business
+    std::uint32_t channel = 0;  ///< opaque to the network
   };
 
   explicit simulated_network(chance& random) : random_(random) {}
@@ -31,7 +31,7 @@ class simulated_network {
     if (loses_one_in_ > 0 && random_.one_in(30)) under_way_.emplace(now + delay(), d);
     under_way_.emplace(now + delay(), std::move(d));
   }
-  /// What arrives now, in an order that is not that of sending.
+  /// The messages that arrive now, not in sending order.
   std::vector<delivery> arrivals(std::uint64_t now) {
     std::vector<delivery> all;
     for (auto at = under_way_.begin(); at != under_way_.end() && at->first <= now; at = under_way_.erase(at))
@@ -39,7 +39,7 @@ class simulated_network {
     return all;
   }
 
-  /// Nothing from one of these to the other any more.
+  /// Drops all messages from `from` to `to`.
   void cut(cluster::replica_id from, cluster::replica_id to) { cuts_.insert({from, to}); }
   bool is_cut(cluster::replica_id from, cluster::replica_id to) const { return cuts_.contains({from, to}); }
   void mend_cuts() { cuts_.clear(); }
@@ -50,7 +50,7 @@ class simulated_network {
   }
 
  private:
-  // Mostly the next tick; now and then so late that the receiver lives in another term.
+  // Usually the next tick; occasionally so late that the receiver is in another term.
   std::uint64_t delay() { return 1 + (loses_one_in_ == 0 ? 0 : random_.one_in(40) ? random_.below(60) : random_.below(3)); }
 
   chance& random_;

@@ -1,4 +1,5 @@
-// The public simulation: it makes a story of the declaration, runs its seeds (sim/simulation.hpp), and shrinks the first that fails.
+// The public simulation: it generates a workload from the declaration, runs its seeds (sim/simulation.hpp), and shrinks the first that
+// fails.
 #include <crema/testing/simulation.hpp>
 
 #include <algorithm>
@@ -24,7 +25,7 @@ namespace crema::testing {
 
 namespace {
 
-constexpr std::uint64_t twice_one_in = 10;  // so many seeds run twice
+constexpr std::uint64_t twice_one_in = 10;  // one in this many seeds runs twice
 constexpr int shrinking_runs_max = 200;     // a count and not a time, so that each machine prints the same
 
 struct simulation_options {

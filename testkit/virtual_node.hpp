@@ -1,4 +1,4 @@
-// A whole node in virtual time: its actors and its journal run only when somebody says so, on the caller's thread. It knows no test
+// A whole node in virtual time: its actors and its journal run only when they are stepped, on the caller's thread. It depends on no test
 // framework: test_node.cpp and Crema's own tests step it by hand, the simulator by a seed (sim/simulation.hpp).
 #pragma once
 
@@ -22,7 +22,7 @@ class virtual_clock final : public actors::clock {
   timestamp wall() const noexcept override { return {now_us_ / 1000 + wall_jump_ms_}; }
   std::int64_t steady_us() const noexcept override { return now_us_; }
   void advance(std::chrono::microseconds d) { now_us_ += d.count(); }
-  /// Somebody sets the wall clock, forward or back; steady time goes on as it did.
+  /// Shifts the wall clock forward or back. The steady clock is unaffected.
   void jump(std::chrono::milliseconds d) { wall_jump_ms_ += d.count(); }
   /// The sum of all jumps.
   std::chrono::milliseconds error() const noexcept { return std::chrono::milliseconds(wall_jump_ms_); }
@@ -33,7 +33,7 @@ class virtual_clock final : public actors::clock {
   std::int64_t wall_jump_ms_ = 0;
 };
 
-/// Keeps what was delivered; can be told to fail, all or by receiver.
+/// Records delivered notifications. Can be set to fail for all or some receivers.
 class recording_sink final : public notification_sink {
  public:
   using verdict = delivery_report::verdict;
@@ -45,8 +45,8 @@ class recording_sink final : public notification_sink {
   std::vector<letter> delivered;
   std::map<std::string, int> tries;  ///< by id
   int failures_left = 0;
-  std::function<delivery_report(const outgoing_notification&)> answers;  ///< set: what comes of each try
-  std::function<bool(const outgoing_notification&)> hangs;               ///< set: whose tries never end
+  std::function<delivery_report(const outgoing_notification&)> answers;  ///< if set, decides each attempt's result
+  std::function<bool(const outgoing_notification&)> hangs;               ///< if set, selects the attempts that never complete
   int hanging = 0;
   void deliver(outgoing_notification n, std::function<void(delivery_report)> done) override {
     ++tries[n.id];
@@ -65,7 +65,7 @@ class virtual_node {
  public:
   virtual_node(system_declaration system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk)
       : virtual_node(std::make_shared<const system_declaration>(std::move(system)), std::move(settings), std::move(disk)) {}
-  /// Shards behind one door must share their declaration: a query names its finder by address.
+  /// Shards behind one shard router must share their declaration: a query names its finder by address.
   virtual_node(std::shared_ptr<const system_declaration> system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk)
       : system_(std::move(system)), settings_(std::move(settings)), disk_(std::move(disk)) {}
   ~virtual_node() { stop(); }
@@ -98,7 +98,7 @@ class virtual_node {
     parts.store = disk_.get();
     start_with(std::move(parts));
   }
-  /// What was not committed did not happen.
+  /// Uncommitted steps are lost.
   void stop() {
     if (!node_) return;
     node_->stop();
@@ -109,13 +109,13 @@ class virtual_node {
     stop();
     start();
   }
-  /// The process is gone, and with it its store.
+  /// Ends the process and releases its store.
   void die() {
     stop();
     faulty_disk_.reset();
     disk_.reset();
   }
-  /// The process is gone and another store is found in its place (the same disk behind it).
+  /// Crashes, and continues with another store object for the same disk.
   void crash_onto(std::shared_ptr<storage::store> disk) {
     stop();
     disk_ = std::move(disk);
@@ -132,19 +132,19 @@ class virtual_node {
   }
   /// One actor handles one message, or, where no actor has anything to do, one commit happens. False: nothing is left to do.
   bool step() { return coordinator().try_run_once() || commit(); }
-  /// Time passes; what comes due waits to be run.
+  /// Advances time without running the work that becomes due.
   void pass_time(std::chrono::milliseconds d) {
     clock_.advance(d);
     if (node_) coordinator().advance_time(d);
   }
-  /// Time passes for the actors, but the disk stands still.
+  /// Advances time for the actors, without commits.
   void advance_without_disk(std::chrono::milliseconds d) {
     for (auto left = d; left.count() > 0; left -= std::chrono::milliseconds(1)) {
       pass_time(std::chrono::milliseconds(1));
       run_actors();
     }
   }
-  /// Time passes, in small steps, and everything that comes due is done.
+  /// Advances time in small steps, and runs all work that becomes due.
   void advance(std::chrono::milliseconds d) {
     for (auto left = d; left.count() > 0; left -= std::chrono::milliseconds(1)) {
       pass_time(std::chrono::milliseconds(1));
@@ -163,9 +163,9 @@ class virtual_node {
   }
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();
-  std::string failed_with;                                          ///< why this life of the node cannot go on; empty: it can
-  std::function<void()> confirm_lead;                               ///< as node_dependencies has it, from the next start on
-  std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, and the next
+  std::string failed_with;                                          ///< why this run of the node failed; empty if it has not
+  std::function<void()> confirm_lead;                               ///< see node_dependencies; applies from the next start
+  std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
   std::shared_ptr<service_transport> transport;
   actors::read_elsewhere read;
   const storage::homes* homes = nullptr;
@@ -179,7 +179,7 @@ class virtual_node {
     node_ = std::make_unique<actors::node>(parts, settings_);
     node_->start();
   }
-  // Anew for each life of the node, as a process does.
+  // Repeated at each start of the node, as in a real process.
   void put_faults_before_the_disk(actors::node_dependencies& parts) {
     const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });
     faulty_disk_ = storage::make_faulty_store(disk_, plan);

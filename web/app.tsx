@@ -1,4 +1,4 @@
-// Starts the pages: finds out which system this is and who reads, and shows the page that the address names.
+// The entry point: determines the system and the user, and renders the page for the URL.
 
 import "./style.css"; // first: the styles of parts and pages override it
 import { type ComponentType, render } from "preact";
@@ -17,7 +17,7 @@ import { SignIn } from "./welcome/sign_in";
 import { say as sayWelcome } from "./welcome/texts";
 
 const welcome: Page = { path: "", title: () => sayWelcome("welcome"), load: () => import("./welcome/welcome") };
-// The way from a public page to the sign-in: like any other page it asks for one, and then it leads home.
+// The sign-in route for public pages. It requires a session, then redirects to the home page.
 const signIn: Page = {
   path: "sign-in",
   title: () => sayWelcome("signInAt"),
@@ -32,7 +32,7 @@ const menus = [
 ];
 const pages = menus.flatMap(menu => menu.pages);
 
-// A part that did not come: the node is away, or serves a newer version. Once it answers, the page begins anew.
+// A chunk failed to load: the node is down or serves a newer version. Reloads the page once the node responds.
 async function beginAnew(): Promise<never> {
   await awaitSession();
   location.reload();
@@ -71,7 +71,7 @@ function Site({ found, storefront }: { found: ReturnType<typeof findPage>; store
   const isPublic = page?.isPublic?.() === true;
   const needsSignIn = signInNeeded.value !== undefined && !isPublic;
   const hasPage = !now?.asks || now.signedIn || isPublic;
-  // After a sign-in has expired, the page is only hidden: the same person finds it again as it was, with all that was typed.
+  // When a session expires, the page is only hidden, so the same user gets it back with all input.
   return (
     <Frame kind={frameOf(page, storefront !== undefined)} brand={brand} menus={hasPage && !needsSignIn ? menus : []}>
       {needsSignIn && <SignIn />}

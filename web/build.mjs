@@ -17,7 +17,7 @@ const out = process.argv.includes("--out") ? path.resolve(option("--out")) : pat
 
 const behaviors = path.join(here, "../behaviors");
 
-// "hotel/pages/pages.ts": what each system has in a folder of its own.
+// Finds matching files in each system's folder: "hotel/pages/pages.ts".
 function ofSystems(folder, wanted) {
   const places = readdirSync(behaviors).map(system => path.join(system, folder));
   const there = places.filter(place => existsSync(path.join(behaviors, place)));
@@ -26,11 +26,11 @@ function ofSystems(folder, wanted) {
     .filter(file => wanted.test(file));
 }
 
-// A system's pages are found by being there: pages.ts in its folder.
+// A system's pages are discovered by the pages.ts in its folder.
 const systems = {
   name: "systems",
   setup(build) {
-    // Their packages are those of web/. By its nodePaths esbuild would take another build of some, and there would be two Preacts.
+    // Resolve their packages from web/. With nodePaths, esbuild would pick other builds of some, and bundle Preact twice.
     build.onResolve({ filter: /^[a-z@]/ }, ({ path, kind, resolveDir }) =>
       resolveDir.startsWith(behaviors) ? build.resolve(path, { kind, resolveDir: here }) : undefined,
     );
@@ -68,12 +68,12 @@ const pages = {
   metafile: true,
 };
 
-// index.html names what this build made.
+// index.html references this build's outputs.
 async function writeIndex({ outputs }) {
   const named = Object.entries(outputs).find(([, o]) => o.entryPoint === "app.tsx");
   const script = path.basename(named[0]);
   const style = path.basename(named[1].cssBundle);
-  // One style has those of all pages. esbuild writes one for each page beside it, which nobody asks for.
+  // One stylesheet covers all pages. esbuild's per-page stylesheets are unused.
   const unused = Object.keys(outputs).filter(file => file.endsWith(".css") && path.basename(file) !== style);
   await Promise.all(unused.map(file => rm(path.join(here, file))));
   const html = await readFile(path.join(here, "index.html"), "utf8");

@@ -1,4 +1,4 @@
-// Every page there is: its address, its name in the menu, who has a use for it, and the file that draws it, loaded when it is first shown.
+// The page registry: each page's path, menu name, roles and lazily loaded module.
 
 import ofSystems from "pages of systems";
 import type { ComponentType } from "preact";
@@ -6,7 +6,7 @@ import { hasRole } from "./core/session";
 import { systemName } from "./core/site";
 
 export interface PageProps {
-  /** What stands in the address behind the page's own path: "order/11" of console/trace/order/11. */
+  /** The part of the URL after the page's own path: "order/11" of console/trace/order/11. */
   readonly rest: string;
 }
 
@@ -14,7 +14,7 @@ export interface Page {
   readonly path: string;
   readonly title: () => string;
   readonly load: () => Promise<{ default: ComponentType<PageProps> }>;
-  /** Roles that have a use for it; none: everybody. */
+  /** The roles that use the page. If absent, everyone. */
   readonly roles?: readonly string[];
   /** Not in the menu: other pages lead there. */
   readonly unlisted?: boolean;
@@ -27,7 +27,7 @@ export interface Page {
 /** A business with a name of its own. Its pages have a compact header with that name, in place of the console's navigation. */
 export interface Storefront {
   readonly name: string;
-  /** The path of the page that the reader starts on. */
+  /** The path of the page that the user starts on. */
   readonly home: string;
 }
 
@@ -40,18 +40,18 @@ export interface SystemPages {
   readonly roleNames?: Readonly<Record<string, () => string>>;
 }
 
-/** Those of behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
+/** The pages in behaviors/SYSTEM/pages/. A system without any has the console's Data page. */
 export const pagesOfSystem: readonly Page[] = ofSystems[systemName]?.pages ?? [];
 
 export const roleNames = ofSystems[systemName]?.roleNames ?? {};
 
 export const useStorefront = ofSystems[systemName]?.useStorefront ?? (() => undefined);
 
-/** Whether the reader is shown a link to it. */
+/** Whether the menu shows the page to this user. */
 export const isListed = ({ unlisted, roles, isPublic }: Page) =>
   !unlisted && (!roles || isPublic?.() || hasRole(...roles));
 
-/** The page whose path begins the address, and what is behind it. */
+/** Finds the page by path prefix, and returns the rest of the path. */
 export function findPage(pages: readonly Page[], path: string): { page: Page; rest: string } | undefined {
   const found = pages
     .filter(page => path === page.path || path.startsWith(`${page.path}/`) || page.path === "")

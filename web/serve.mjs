@@ -1,4 +1,4 @@
-// For working on the pages: serves a build below /ui/, and lets a running node answer everything else.
+// The development server: serves a build below /ui/, and proxies all other requests to a running node.
 import { readFile } from "node:fs/promises";
 import http from "node:http";
 import path from "node:path";
@@ -11,7 +11,7 @@ const types = {
   ".svg": "image/svg+xml",
 };
 
-// The real server writes its system and some settings into the page, so the page that it serves is asked.
+// The node embeds its system and some settings in the page, so they are copied from there.
 async function rootOf(node) {
   const answer = await fetch(new URL("/ui/", node), { headers: { Accept: "text/html" } }).catch(() => undefined);
   const written = (await answer?.text())?.match(/<html [^>]*>/)?.[0];
@@ -39,7 +39,7 @@ function pass(request, response, node) {
     { hostname, port, method: request.method, path: request.url, headers: { ...request.headers, host, origin: node } },
     answer => {
       response.writeHead(answer.statusCode, answer.headers);
-      pipeline(answer, response, () => undefined); // also a stream that breaks off does so for the page
+      pipeline(answer, response, () => undefined); // also propagates a broken stream to the page
     },
   );
   onward.on("error", () => response.headersSent || response.writeHead(502).end("The node does not answer."));

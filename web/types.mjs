@@ -1,4 +1,4 @@
-// Writes the types of what a node answers, from its OpenAPI documents: core/schema.d.ts for what every system has, and
+// Generates response types from a node's OpenAPI documents: core/schema.d.ts for what every system has, and
 // behaviors/SYSTEM/pages/schema.d.ts for the rows of each.
 //   crema serve --all --set faults.enabled=true --set http.managementToken=types &
 //   npm run types [-- http://127.0.0.1:8080]      --check: only tells whether they are as they should be
@@ -16,7 +16,7 @@ async function documentOf(system) {
   return answer.json();
 }
 
-/** The pages belong to the release of their node, so it answers nothing else. To others a schema says what may be added. */
+/** The pages ship with their node, so the schemas' allowances for future additions do not apply to them. */
 function ofThisRelease(part) {
   if (typeof part !== "object" || part === null) return part;
   if (Array.isArray(part)) return part.map(ofThisRelease);
@@ -45,7 +45,7 @@ function only(document, wanted) {
   return { openapi: document.openapi, info: document.info, paths: {}, components: { schemas: sorted } };
 }
 
-/** Of every collection: what a page of it has. */
+/** The row schema of each collection. */
 const rowsOf = ({ components }) =>
   Object.values(components.schemas).flatMap(({ properties }) =>
     Object.values(properties?._embedded?.properties ?? {}).map(rows => rows.items.$ref.split("/").at(-1)),

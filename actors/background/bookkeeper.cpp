@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t records_per_turn = 2000;
 constexpr milliseconds count_every{200};
-constexpr milliseconds write_down_every{5000};  // a restart counts again what came since
+constexpr milliseconds write_down_every{5000};  // a restart recounts the events since the last checkpoint
 constexpr milliseconds read_again_after{1000};
 
 struct read_journal_on {};
@@ -52,9 +52,9 @@ class bookkeeper : public base_actor {
     send_after(this, read_again_after, read_journal_on{});
   }
 
-  // True: there is more. What is damaged is passed over, and what it counted is missing in the books from then on.
+  // Returns true if more records remain. Corrupt records are skipped, so their amounts stay missing from the books.
   bool count_from_journal() {
-    shared_.books.gather();  // before the snapshot is taken, so that nothing falls in between
+    shared_.books.gather();  // before taking the snapshot, so that no commit is missed
     const auto now = shared_.store.read();
     storage::journal_reader log(*now, shared_.books.position());
     std::vector<std::shared_ptr<const storage::journal_record>> some;

@@ -1,5 +1,5 @@
-// Sees to it that the books are counted from committed events, and stored. After a start it reads from the
-// journal what came after the last checkpoint. Runs under the root; losing it loses nothing.
+// Counts committed events in the books, and stores checkpoints. At startup it reads the journal from the last checkpoint. Runs under the
+// root supervisor, and can be restarted without loss.
 #pragma once
 
 #include <crema/record.hpp>

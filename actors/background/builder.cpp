@@ -65,7 +65,7 @@ class builder : public base_actor {
     if (!jobs_.empty()) send_after(this, look_at_waiting_builds_every, take_step{});
   }
 
-  // No event is left out, as a projector would do: the view would be complete and wrong.
+  // Unlike a projector, the builder never skips an event: the view would look complete but be wrong.
   std::optional<storage::commit_item> try_step(job& j) {
     const auto now_ms = shared_.time.steady_ms();
     if (now_ms < j.not_before_ms) return std::nullopt;
@@ -112,7 +112,7 @@ class builder : public base_actor {
 
   const builder_dependencies shared_;
   const storage::derived_catalog catalog_;
-  std::deque<job> jobs_;  // the first one has its turn
+  std::deque<job> jobs_;  // round robin; the front job runs next
 };
 
 }  // namespace

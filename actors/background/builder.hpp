@@ -1,5 +1,5 @@
-// Runs the builds of views and finders that the start has planned (storage/tables/build.hpp): one step at a time, each build in turn.
-// Runs under the root, on the node that leads. All progress is stored, so losing it loses nothing.
+// Runs the builds of views and finders planned at startup (storage/tables/build.hpp), one step at a time, round robin. Runs under the
+// leader's root supervisor. All progress is stored, so it can be restarted without loss.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -51,7 +51,7 @@ class fault_keeper : public base_actor {
                   });
   }
 
-  // From here on nothing takes the detour, and what is on it comes back, each pair's in its order.
+  // Stops the detour. Held deliveries are redelivered, in order for each pair.
   void on_exit() override {
     shared_.directory.fault_keeper.set({});
     for (auto& [key, at] : lines_) {
@@ -66,12 +66,12 @@ class fault_keeper : public base_actor {
   const char* name() const override { return "crema.faults"; }
 
  private:
-  // Sender and receiver: within such a pair the order holds.
+  // Order is preserved for each pair of sender and receiver.
   using pair_key = std::tuple<std::uint16_t, std::uint64_t, std::string, std::uint16_t, std::uint64_t, std::string>;
   using link = std::pair<std::uint16_t, std::uint16_t>;
   struct line {
-    detoured first;           // held up
-    std::uint64_t fault = 0;  // by which
+    detoured first;           // the delayed delivery
+    std::uint64_t fault = 0;  // the fault that delays it
     std::int64_t due_ms = 0;
     bool dropped = false;  // when it is due it is sent again, and may be dropped again
     std::deque<detoured> behind;
@@ -101,7 +101,7 @@ class fault_keeper : public base_actor {
     tick();
   }
 
-  // Asks the board. False: it was passed on, or is lost.
+  // Checks the fault registry. Returns false if the delivery was passed on or lost.
   bool held_up(detoured& d, line& at) {
     const auto now = shared_.time.steady_ms();
     const auto hit = shared_.faults.at_link(d.what->from.context, d.what->to.context, now);
@@ -130,7 +130,7 @@ class fault_keeper : public base_actor {
     }
   }
 
-  // The first of a line goes on, and those behind it as far as nothing holds them up.
+  // Releases the head of a queue, and the following deliveries until one is delayed.
   void go_on(lines::iterator at) {
     auto& l = at->second;
     bool judged = !l.dropped;
@@ -150,7 +150,7 @@ class fault_keeper : public base_actor {
     lines_.erase(at);
   }
 
-  // The watch ends after the delivery is in its receiver's mailbox: what is sent past the detour from then on is behind it.
+  // The watch ends only after the delivery is in the receiver's mailbox, so later direct sends cannot overtake it.
   void pass(detoured d) { shared_.dispatcher.hand_over(std::move(d.what)); }
 
   void pass_twice(detoured d) {

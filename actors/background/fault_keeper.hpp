@@ -1,9 +1,9 @@
-// Carries what comes by a link with a fault, and ends faults whose time has passed. A child of the root, where faults are enabled.
+// Applies faults to message routes, and expires faults. A child of the root supervisor if fault injection is enabled.
 //
-// Problem: messages between two contexts are to be lost, late, doubled and out of order, while the order of each sender and receiver
-// holds and nothing durable is lost. Solution: while a link has a fault, all that goes by links comes here. What is held up holds up
-// those of the same sender and receiver behind it; what was dropped is sent again a little later, as it still is in the outbox, and
-// asks that were dropped run into their deadline. Killing this actor loses nothing: its deliveries come back.
+// Faults drop, delay, duplicate and reorder messages between contexts, but must keep the order per sender and receiver, and lose no durable
+// message. While any route has a fault, all messages between contexts take a detour through this actor. A delayed message blocks later ones
+// of the same pair. A dropped durable message is resent shortly, since it is still in the outbox; a dropped ask times out. If this actor is
+// killed, its messages are redelivered.
 #pragma once
 
 #include <cstdint>
@@ -31,9 +31,9 @@ struct fault_keeper_dependencies {
   actors::directory& directory;
 };
 
-/// A message to it: `run` is called then, or dropped if the keeper ends first.
+/// Asks the fault keeper to call `run` at `due_ms`. Dropped if the keeper terminates first.
 struct deferred {
-  std::int64_t due_ms = 0;  ///< steady
+  std::int64_t due_ms = 0;  ///< steady clock
   std::function<void()> run;
 };
 

@@ -10,13 +10,13 @@ namespace crema::actors {
 
 namespace {
 
-// One request until it is reported. If it is dropped before that, as with a fault keeper that is killed, it has timed out.
+// A request in flight. If it is destroyed unreported, for example with a killed fault keeper, it reports a timeout.
 struct open_exchange {
   const context_declaration& service;
   http_request request;
   bool is_repeatable;
   trace_context trace;
-  std::int64_t deadline_ms;  // steady
+  std::int64_t deadline_ms;  // steady clock
   std::function<void(exchange_report)> done;
 
   void report(exchange_report r) { std::exchange(done, nullptr)(std::move(r)); }
@@ -51,7 +51,7 @@ class faulty_transport final : public service_transport {
   }
 
  private:
-  // Of copies, the last response counts: by then none of them is under way.
+  // For duplicates, the last response is reported, so that none is still in flight.
   void pass(const exchange_ptr& e, int copies = 1) {
     const auto time_left = milliseconds(e->deadline_ms - shared_.time.steady_ms());
     if (time_left.count() <= 0) return e->time_out();

@@ -1,7 +1,8 @@
-// Stands in front of a node's service_transport where faults are enabled, and loses, delays and repeats what the fault board says.
+// Wraps the node's service_transport if fault injection is enabled. Drops, delays and duplicates traffic according to the fault registry.
 //
-// It keeps the port's contract: a request is not sent after its time limit, and twice only if it is repeatable. What is lost ends as a
-// time-out that may have left, as on a real network. The fault keeper does the waiting, so this also works in virtual time.
+// It keeps the port's contract: a request is not sent after its time limit, and twice only if it is repeatable. A loss is reported as a
+// timeout of a request that may have been sent, as on a real network. The fault keeper does the waiting, so this also works in virtual
+// time.
 #pragma once
 
 #include <memory>
@@ -20,7 +21,7 @@ struct faulty_transport_dependencies {
   fault_board& faults;
   span_recorder& spans;
   actors::directory& directory;
-  const process::gate& alive;  ///< closed before the others end: a response that comes later is dropped
+  const process::gate& alive;  ///< closed before the other members are destroyed; later responses are dropped
 };
 
 std::shared_ptr<service_transport> with_faults(std::shared_ptr<service_transport> real, const faulty_transport_dependencies& shared);

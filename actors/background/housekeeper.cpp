@@ -14,14 +14,14 @@ namespace crema::actors {
 
 namespace {
 constexpr milliseconds look_every{5000};
-// What one commit may have to carry beside the orders' own.
+// Bounds the extra work in one commit.
 constexpr std::size_t keys_per_look = 1000;
-// Where so large a part of them is over, the next are looked at at once: keys go as fast as they come, whatever their rate, and the table
-// is never much larger than what it has to keep.
+// If at least one key in this many has expired, the next batch is scanned immediately. Removal then keeps up with any insert rate, and the
+// table stays close to its live size.
 constexpr std::size_t in_a_hurry = 4;
-constexpr std::uint64_t scrubbed_at_once = 128U << 10U;  // bytes: some tenths of a millisecond, but for the disk
+constexpr std::uint64_t scrubbed_at_once = 128U << 10U;  // bytes; a fraction of a millisecond, excluding disk time
 constexpr milliseconds between_scrubs{3600 * 1000};      // so that a small store is not read again and again
-constexpr std::uint64_t damage_lines_max = 100;          // in the log, of one round
+constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
 struct look_after {};
 struct scrub_on {};
 struct keys_forgotten {
@@ -55,7 +55,7 @@ class housekeeper : public base_actor {
   const char* name() const override { return "crema.housekeeper"; }
 
  private:
-  // In the order of the keys, which is that of no time: all of them are looked at, some at a time, and what goes together lies together.
+  // Scans all keys in batches. Key order is unrelated to age, but it keeps the deletions of one batch adjacent.
   void forget_keys() {
     append_request request{.deferrable = true};
     if (auto ages = shared_.ages.note(shared_.journal.durable()))
@@ -79,7 +79,7 @@ class housekeeper : public base_actor {
     forgetting_ = shared_.journal.append_and_tell(std::move(request), this, some) != nullptr;
   }
 
-  // The record whose answer it is, where that is over. An entry that cannot be read stays, and those behind it are looked at.
+  // Returns the sequence of the entry's record if the key has expired. An unreadable entry is kept and skipped.
   std::optional<std::uint64_t> over_since(const storage::cursor& at) const {
     try {
       const auto entry = storage::decode_idempotency(at.value());
@@ -116,7 +116,7 @@ class housekeeper : public base_actor {
     seen_ = end;
   }
 
-  // A piece. Returns how long to rest then, so that the pace is that of the settings.
+  // Scrubs one chunk. Returns the pause that maintains the configured rate.
   milliseconds scrub() try {
     const auto piece = shared_.store.scrub(scrubbed_to_, scrubbed_at_once);
     for (const auto& what : piece.damaged)
@@ -135,9 +135,9 @@ class housekeeper : public base_actor {
 
   const housekeeper_dependencies shared_;
   std::string looked_up_to_;       // key of the last entry looked at
-  std::uint64_t seen_ = 0;         // where the log ended at the last look
+  std::uint64_t seen_ = 0;         // the end of the log at the last check
   std::uint64_t forgotten_up_to_;  // the newest record whose key was forgotten
-  bool forgetting_ = false;        // a commit that forgets some is on its way
+  bool forgetting_ = false;        // a commit that removes keys is in progress
   bool trimmed_ = false;
   storage::shortage short_of_ = storage::shortage::none;
   storage::scrub_position scrubbed_to_;
@@ -146,7 +146,7 @@ class housekeeper : public base_actor {
 
 }  // namespace
 
-// It waits for the disk, so it has a thread of its own, where actors have threads at all.
+// It blocks on the disk, so it has its own thread, except in virtual time.
 caf::actor spawn_housekeeper(base_actor& parent, const housekeeper_dependencies& shared) {
   const bool by_hand = caf::get_or(parent.config(), "scheduler.policy", caf::atom("")) == caf::atom("testing");
   return by_hand ? parent.spawn<housekeeper, caf::monitored>(shared) : parent.spawn<housekeeper, caf::monitored + caf::detached>(shared);

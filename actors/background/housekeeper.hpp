@@ -1,6 +1,5 @@
-// What a node does for itself now and then: forgets idempotency keys whose time is over, a few at a time, looks whether the disk has
-// room for more, gives memory back when nothing has happened for a while, and scrubs the store: reads all of it, slowly, so that damage is
-// known before somebody needs what is damaged. Runs under the root; losing it loses nothing.
+// Periodic maintenance: removes expired idempotency keys in batches, checks free disk space, releases memory when idle, and scrubs the
+// store to find corruption early. Runs under the root supervisor, and can be restarted without loss.
 #pragma once
 
 #include <atomic>
@@ -14,10 +13,10 @@
 
 namespace crema::actors {
 
-/// What the scrub of the store has seen since the node started.
+/// Scrub results since the node started.
 struct scrub_status {
   std::atomic<std::uint64_t> bytes{0}, rounds{0};
-  std::atomic<std::uint64_t> damaged{0};  ///< places found by the last whole round or, where those are more, by the present one so far
+  std::atomic<std::uint64_t> damaged{0};  ///< the count of the last complete round, or of the current round if higher
 };
 
 struct housekeeper_dependencies {

@@ -18,7 +18,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t pending_batches_max = 256;  // more: let go, and read from the journal
+constexpr std::size_t pending_batches_max = 256;  // beyond this, batches are dropped and read from the journal
 constexpr std::size_t records_per_write = 2000;
 constexpr milliseconds look_at_stall_every{50};
 constexpr milliseconds look_for_built_views_every{20};
@@ -31,7 +31,7 @@ struct read_on {};
 struct look_whether_over {};
 struct look_for_built_views {};
 
-// Another core has made them.
+// The records were written on another core.
 void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_record>>& records, std::size_t at) {
   if (at + 6 >= records.size()) return;
   storage::prefetch(records[at + 6].get(), sizeof(storage::journal_record));
@@ -40,7 +40,7 @@ void prefetch_ahead(const std::vector<std::shared_ptr<const storage::journal_rec
   for (const auto& e : records[at + 2]->events) storage::prefetch(e.data(), 192);
 }
 
-// Nothing is wrong with the event that was to be shown.
+// An expired read is not the fault of the event being projected.
 bool took_too_long(const std::exception& e) noexcept {
   const auto* const of_store = dynamic_cast<const storage::storage_error*>(&e);
   return of_store != nullptr && of_store->code() == storage::storage_errc::expired;
@@ -56,7 +56,7 @@ class projector : public base_actor {
     // A weak handle: the listener must not keep a stopped projector alive.
     const auto self = caf::actor_cast<caf::actor_addr>(this);
     listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
-    // What a predecessor appended last is durable once this passes: only then does the checkpoint tell where to go on.
+    // The checkpoint is valid only after this barrier, when the predecessor's last appends are durable.
     shared_.journal.after_durable(this, read_on{}, guard_);
     return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
                   [this](written) {
@@ -79,7 +79,7 @@ class projector : public base_actor {
   void on_exit() override {
     shared_.journal.remove_listener(listener_);
     pending_.clear();
-    views_.reset();  // with the snapshot that it may have: this actor may be referred to for long
+    views_.reset();  // releases its snapshot; references to this actor may live long
   }
 
   const char* name() const override { return "crema.projector"; }
@@ -93,7 +93,7 @@ class projector : public base_actor {
     for (const auto& [sequence, times] : *failures_)
       if (times >= shared_.settings.poison_attempts) views_->skip(sequence);
     views_->on_shown([this](const storage::journal_record& r) {
-      if (!reading_ && r.trace.sampled) record_shown(r, false);  // catching up tells of what is long over
+      if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
     });
   }
 
@@ -177,7 +177,7 @@ class projector : public base_actor {
       apply(std::make_shared<storage::journal_record>(storage::decode_body(raw->sequence, raw->partition, raw->body, shared_.types)));
       if (++n == records_per_write) return true;
     }
-    // A batch that is not in this snapshot is told of after it: its message is still to be handled, so none falls in between.
+    // A batch missing from this snapshot is announced later by a message, so none is missed.
     reading_ = false;
     return false;
   }
@@ -214,8 +214,8 @@ class projector : public base_actor {
     if (!shared_.journal.append_and_tell({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
   }
 
-  // Under load one write covers the events of several commits: rows that change together are written together. An idle journal is
-  // not waited for, and a projector that has fallen behind does not rest.
+  // Under load one write covers the events of several commits: rows that change together are written together. There is no delay if the
+  // journal is idle or the projector is behind.
   void rest() {
     const bool has_enough = !pending_.empty() && pending_.back()->next - pending_.front()->previous >= events_worth_a_write;
     if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
@@ -234,13 +234,13 @@ class projector : public base_actor {
   std::unique_ptr<storage::projection> views_;
   view_list awaited_;              // the context's views that are not in views_
   view_list waiting_for_finders_;  // their projections search an index that is being built
-  bool will_look_ = false;         // for built views
+  bool will_look_ = false;         // a check for completed builds is scheduled
   std::deque<committed_batch_ptr> pending_;
   bool reading_ = true;  // from the journal, not from pending_
   bool writing_ = false;
   bool behind_ = false;        // more is waiting than one write takes
-  int rounds_left_ = 0;        // of the journal, to rest
-  std::int64_t began_us_ = 0;  // of the record that is being taken in
+  int rounds_left_ = 0;        // journal rounds to wait before the next write
+  std::int64_t began_us_ = 0;  // of the record that is being applied
   int listener_ = 0;
   std::uint64_t stalled_by_ = 0;  // an injected fault
 };

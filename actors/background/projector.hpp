@@ -1,6 +1,6 @@
-// Keeps the views of one context up with the journal: committed records come in batches, rows and the new checkpoint go out in one
-// commit. After a start, or when too much has come at once, it reads from the journal itself, so nothing is ever missed.
-// A view that is being built belongs to the builder; it joins the others once it is complete.
+// Keeps the views of one context current. It receives committed records in batches, and commits the changed rows with the new checkpoint.
+// At startup, or when it falls behind, it reads the journal instead. A view that is being built belongs to the builder until it is
+// complete.
 #pragma once
 
 #include <cstdint>

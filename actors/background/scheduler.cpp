@@ -29,7 +29,7 @@ std::string schedule_setting(const system_declaration& system, const runtime_set
   return std::get<std::string>(std::ranges::find(system.settings, name, &setting_declaration::name)->default_value);
 }
 
-// A schedule under its settings.
+// A schedule with its settings applied.
 struct timetable {
   timetable(const schedule_declaration& schedule, const system_declaration& system, const runtime_settings& settings)
       : declared(&schedule), zone(settings.time_zone) {
@@ -52,7 +52,7 @@ class schedule_service : public base_actor {
   schedule_service(caf::actor_config& cfg, const scheduler_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    shared_.journal.after_durable(this, marks_on_disk{});  // a predecessor's, too
+    shared_.journal.after_durable(this, marks_on_disk{});  // also waits for a predecessor's marks
     return handle(
         [this](marks_on_disk) {
           load();

@@ -33,7 +33,7 @@ struct scheduler_dependencies {
 /// `parent` monitors it.
 caf::actor spawn_scheduler(base_actor& parent, const scheduler_dependencies& shared);
 
-/// Expression, time zone, last and next due time of each schedule whose context is used; empty in other shards than 0. Any thread.
+/// Expression, time zone, last and next due time of each schedule whose context is used; empty except in shard 0. Any thread.
 nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,
                                 timestamp now);
 

@@ -24,7 +24,7 @@ constexpr milliseconds look_for_room_every{10};
 
 struct sweeps_on_disk {};
 
-// Nothing: a literal that the field does not have.
+// Returns nullopt for an unknown literal.
 std::optional<scalar> finder_scalar(const field_spec& parameter, const setting_value& given) {
   if (const auto* const is = std::get_if<bool>(&given)) return *is;
   if (const auto* const number = std::get_if<std::int64_t>(&given)) return *number;
@@ -40,7 +40,7 @@ class sweeper : public base_actor {
       : base_actor(cfg), shared_(shared), guard_(guard), context_(shared.system.contexts[guard.where.context]) {}
 
   caf::behavior make_behavior() override {
-    // Before the barrier: what comes behind it finds somebody.
+    // Register before the barrier, so that later messages have a receiver.
     shared_.directory.sweeper(context_.index).set(caf::actor_cast<caf::actor>(this));
     append({});
     return handle(
@@ -58,7 +58,7 @@ class sweeper : public base_actor {
   const char* name() const override { return "crema.sweeper"; }
 
  private:
-  // The lane is read from disk, so only when all that this actor or its predecessor has appended is there.
+  // The lane is read from disk, so all appends of this actor and its predecessor must be durable first.
   void append(append_request request) {
     request.guard = guard_;
     request.deferrable = true;
@@ -166,9 +166,9 @@ class sweeper : public base_actor {
   const sweeper_dependencies shared_;
   const fence guard_;
   const context_declaration& context_;
-  std::vector<storage::outbox_ref> under_way_;  // commands that were not consumed at the last look
+  std::vector<storage::outbox_ref> under_way_;  // commands that were not consumed at the last check
   bool is_waiting_ = false;                     // for sweeps_on_disk
-  bool has_more_ = false;                       // a sweep was recorded behind what it waits for
+  bool has_more_ = false;                       // a sweep was recorded after the pending barrier
 };
 
 }  // namespace

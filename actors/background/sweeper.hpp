@@ -1,6 +1,6 @@
-// Takes the sweeps of one context in this shard: the messages of tell_all(), and the events on which a service's calls resume.
+// Handles the sweeps of one context in this shard: the messages of tell_all(), and the events on which a service's calls resume.
 //
-// One record consumes a sweep, and puts a command for each aggregate of the finder's next page and the rest of the sweep. So a crash
+// One record consumes a sweep, and sends a command to each aggregate on the finder's next page, plus a sweep for the remainder. So a crash
 // neither repeats nor skips an aggregate. The next page waits until half of the last one is consumed.
 #pragma once
 

@@ -12,7 +12,7 @@
 namespace crema::actors {
 
 namespace {
-constexpr std::int64_t look_again_ms = 60000;  // a jump of the wall clock is noticed after this at the latest
+constexpr std::int64_t look_again_ms = 60000;  // the longest time until a jump of the wall clock is noticed
 struct look {};
 struct timers_on_disk {};
 
@@ -21,8 +21,8 @@ class timer_service : public base_actor {
   timer_service(caf::actor_config& cfg, const timers_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    // Behind a round of the journal: what a predecessor fired last is gone from disk by then, and what was set is there. In the directory
-    // before that round is queued, so that what is set behind it comes as a message.
+    // Timers are read after a barrier, when the disk reflects all that a predecessor fired or that was set. Register before the barrier, so
+    // that later timers arrive as messages.
     shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
     jumped_ms_ = shared_.time.jumped_ms();
     shared_.journal.after_durable(this, timers_on_disk{});
@@ -67,7 +67,7 @@ class timer_service : public base_actor {
     }
   }
 
-  // A timer is a pause. One that was set by a clock far ahead of the present one would take as much longer; it begins anew.
+  // A timer is a duration. If it was set by a clock that was far ahead, its delay restarts now.
   std::int64_t due_of(const storage::snapshot& now, const storage::stored_message& m) const {
     const auto now_ms = shared_.time.wall().ms;
     if (m.due_ms - now_ms <= shared_.settings.clock_jump_min.count()) return m.due_ms;
@@ -76,7 +76,7 @@ class timer_service : public base_actor {
     return ahead > shared_.settings.clock_jump_min.count() ? m.due_ms - ahead : m.due_ms;
   }
 
-  // Their pauses do not change where the clock jumps.
+  // Keeps the remaining delays unchanged when the clock jumps.
   void move_with_clock() {
     const auto jumped = shared_.time.jumped_ms() - jumped_ms_;
     if (jumped == 0) return;
@@ -119,11 +119,11 @@ class timer_service : public base_actor {
   }
 
   const timers_dependencies shared_;
-  std::map<std::pair<std::int64_t, storage::message_id>, stored_message_ptr> due_;  // by the wall clock as it is
-  std::map<storage::message_id, std::int64_t> named_;                               // of those: when they are due, less jumped_ms_
-  std::int64_t jumped_ms_ = 0;                                                      // of the clock, as due_ knows it
+  std::map<std::pair<std::int64_t, storage::message_id>, stored_message_ptr> due_;  // by the current wall clock
+  std::map<storage::message_id, std::int64_t> named_;                               // the due times of named timers, minus jumped_ms_
+  std::int64_t jumped_ms_ = 0;                                                      // the clock jumps already applied to due_
   bool loaded_ = false;
-  std::uint64_t read_up_to_ = 0;   // what was set up to here came from disk
+  std::uint64_t read_up_to_ = 0;   // timers up to this sequence were read from disk
   std::int64_t armed_for_ms_ = 0;  // wall clock; 0: not armed
 };
 

@@ -32,8 +32,8 @@ namespace {
 using verdict_kind = call_verdict::kind;
 
 constexpr std::size_t calls_chunk = 1000;
-constexpr std::size_t waiting_max = 10000;         // beyond it, calls are let go from memory and read from disk later
-constexpr std::uint32_t tries_before_unknown = 5;  // so that one failed try does not end a call that has only waited for long
+constexpr std::size_t waiting_max = 10000;         // beyond it, calls are dropped from memory and read from disk later
+constexpr std::uint32_t tries_before_unknown = 5;  // so that one failed attempt does not end a call that was only queued for long
 constexpr milliseconds look_for_setting_every{1000};
 
 struct lane_open {};
@@ -54,11 +54,11 @@ struct notifications_consumed {
 };
 struct result_on_disk {
   waiting_call call;
-  std::optional<std::string> receiver = {};  // nothing: those behind it have gone on already
+  std::optional<std::string> receiver = {};  // nullopt: the calls queued after it were already released
 };
 struct on_disk_now {};
 
-// A try may end when the dispatcher, and all actors with it, are gone: then nobody is told.
+// An attempt may complete after the actor system is gone. Its result is then dropped.
 class return_address {
  public:
   explicit return_address(caf::actor to) : to_(std::move(to)) {}
@@ -83,21 +83,21 @@ struct active_call {
   stored_message_ptr message;
   bool again = false;                       // its receiver has failed before
   std::optional<http_request> lookup = {};  // set: the next request is this one, and belongs to the call's lookup
-  std::uint32_t lookup_requests = 0;        // in this try
-  bool is_repeatable = true;                // when this try began
-  trace_context span = {};                  // of the present request …
-  std::int64_t began_us = 0;                // … and since when
+  std::uint32_t lookup_requests = 0;        // in this attempt
+  bool is_repeatable = true;                // at the start of this attempt
+  trace_context span = {};                  // of the current request
+  std::int64_t began_us = 0;                // when the current request began
 
   bool is_notification() const { return message->payload.as<notification>() != nullptr; }
 
-  // Who backs off together: the notifications to one person, or else one group. An empty `to` is shared by all guests.
+  // The unit of backoff: the notifications to one person, or else one group. An empty `to` is shared by all guests.
   std::string receiver() const {
     const auto* n = message->payload.as<notification>();
     return n != nullptr && !n->to.empty() ? n->to : std::to_string(what.group);
   }
 };
 
-// What a declaration's function says. A response that it cannot read proves nothing.
+// Calls the declaration's response reader. An unreadable response proves nothing, so the call is retried.
 template <class Read>
 call_verdict verdict_or_retry(Read read) {
   try {
@@ -111,7 +111,7 @@ class call_dispatcher : public base_actor {
       : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard_.where, shared.first_sequence) {}
 
   caf::behavior make_behavior() override {
-    // Before the barrier is queued: what comes behind it finds somebody.
+    // Register before the barrier, so that later messages have a receiver.
     shared_.directory.calls(context_.index).set(caf::actor_cast<caf::actor>(this));
     home_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
     inbox_.open();
@@ -200,7 +200,7 @@ class call_dispatcher : public base_actor {
     send_ready();
   }
 
-  // What is sent, or waits for its receiver, makes room for more to be read.
+  // Each call that is sent or backs off makes room to read another.
   void go_on() {
     read_on();
     send_ready();
@@ -236,17 +236,17 @@ class call_dispatcher : public base_actor {
       ready_.pop_front();
     }
     const auto due = failing_.next_due_ms();
-    if (due && *due > shared_.time.steady_ms()) wake_at(*due);  // else it waits for a place, and what frees one looks again
+    if (due && *due > shared_.time.steady_ms()) wake_at(*due);  // otherwise it waits for a slot, and freeing one triggers another check
     show_status();
   }
 
-  // The oldest go first. But only a first try can tell a circuit that is not closed how the service is doing.
+  // Oldest first, except that only a first attempt can probe a circuit that is not closed.
   bool take_one() {
     if (breaker_.state() != circuit_state::closed && (take_released() || take_next())) return true;
     return take_again() || take_released() || take_next();
   }
 
-  // A receiver that has rested is tried again; never with so many at a time that the others would wait for it.
+  // Retries a receiver whose backoff has ended. Concurrent retries are limited, so that they do not block other receivers.
   bool take_again() {
     if (again_in_flight_ >= std::max(1U, places_ / 2) || !failing_.next_due_ms()) return false;
     auto due = failing_.take_due(shared_.time.steady_ms());
@@ -258,7 +258,7 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  // What has waited for its receiver or its group.
+  // Starts a call that waited for its receiver or its group.
   bool take_released() {
     if (released_.empty()) return false;
     const auto next = released_.front();
@@ -270,7 +270,7 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  // False: nothing waits, or the next is not on disk yet.
+  // Returns false if no call is waiting, or the next one is not durable yet.
   bool take_next() {
     if (waiting_.empty()) return false;
     const auto& m = waiting_.front();
@@ -295,7 +295,7 @@ class call_dispatcher : public base_actor {
     if (const auto next = groups_.advance(ended.group)) released_.push_back({*next, ended.group});
   }
 
-  // What has waited for this call, or for its receiver, goes on.
+  // Releases the calls that waited for this call or its receiver.
   void pass_on(const waiting_call& ended, const std::string& receiver) {
     release_next(ended);
     const auto waited = failing_.recovered(receiver);
@@ -315,7 +315,7 @@ class call_dispatcher : public base_actor {
     shared_.failed.forget(ref);
   }
 
-  // Nothing leaves that a crash could still undo. A customer may wait for a call, but nobody for a notification.
+  // Only durable calls are sent. A customer may be waiting for a call, but not for a notification.
   void wait_for_disk() {
     if (waits_for_disk_) return;
     waits_for_disk_ = shared_.journal.append_and_tell({.guard = guard_, .deferrable = !context_.service}, this, on_disk_now{}) != nullptr;
@@ -357,7 +357,7 @@ class call_dispatcher : public base_actor {
     shared_.spans.record({kind, m.payload.type().name, m.to.context, m.to.id, c.span, m.trace.span_id, c.began_us, 0, failed, note, http});
   }
 
-  // As old as its record, whatever has restarted since. It does not get younger when the wall clock is set back.
+  // The age of the call's record, regardless of restarts. It does not decrease when the wall clock is set back.
   milliseconds age_of(active_call& c) const {
     const auto now_ms = shared_.time.steady_ms(), wall_ms = shared_.time.wall().ms;
     const auto& call = c.message->call;
@@ -408,7 +408,7 @@ class call_dispatcher : public base_actor {
     return {c.message->call->key, c.message->call->recorded_at, shared_.time.wall(), &shared_.settings.system, c.is_repeatable};
   }
 
-  // No earlier run, leader, actor or record has had it.
+  // Whether the call was never attempted: not by an earlier run, leader or actor, nor under an earlier record.
   bool is_untried(const active_call& c) const { return c.what.ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
 
   milliseconds repeatable_for(const active_call& c) const {
@@ -416,19 +416,20 @@ class call_dispatcher : public base_actor {
     return limit.count() > 0 ? std::min(limit, declared(c).repeatable_for) : declared(c).repeatable_for;
   }
 
-  // For how long its request may still be under way. Zero or less: it is never sent again.
+  // The remaining time in which the request may be in flight. If not positive, it is never sent again.
   milliseconds time_to_send(active_call& c) const {
     const auto& call = declared(c);
     if (call.only_reads) return milliseconds::max();
     const auto left = repeatable_for(c) - age_of(c);
     if (left.count() > 0) return left;
-    // What has never left can still be sent once, unless a decider relies on a lookup, which assumes that the last try is long past.
+    // A call that was never sent can still be sent once, unless a decider relies on a lookup, which assumes that the last attempt is long
+    // past.
     const bool is_current_notification = c.is_notification() && age_of(c) < shared_.settings.notify_age_max;
     const bool may_leave_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
     return may_leave_once && is_untried(c) && !c.what.has_left ? milliseconds::max() : left;
   }
 
-  // False: the circuit or the rate limit holds it back, and `c` stays as it is.
+  // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
   bool try_call(active_call& c) {
     if (context_.service->call_of(c.message->payload.type()) == nullptr) {
       end(c, call_verdict::unknown("'" + context_.name + "' no longer declares this call"));
@@ -463,7 +464,7 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  // Of a call that may no longer be sent. False: it has ended, or waits.
+  // Looks up a call that may no longer be sent. Returns false if the call has ended or must wait.
   bool begin_lookup(active_call& c) {
     const auto earlier_try_ends = milliseconds(started_ms_ - shared_.time.steady_ms()) + limits_.call_timeout;
     if (!declared(c).make_lookup)
@@ -547,7 +548,7 @@ class call_dispatcher : public base_actor {
     return std::max(pause, wished.value_or(pause));
   }
 
-  // It is tried again after `at_most`, whatever its receiver wishes.
+  // `at_most` caps the delay that the receiver requested.
   void retry(const active_call& c, const std::string& reason, std::optional<milliseconds> wished, milliseconds at_most) {
     postpone(c, reason, std::min(pause_after_failure(c.receiver(), wished), at_most));
   }
@@ -559,7 +560,7 @@ class call_dispatcher : public base_actor {
     failing_.rest(c.receiver(), c.what, until_ms);
   }
 
-  // Its receiver goes on resting, so that the notifications behind it are not all tried at once.
+  // The receiver stays in backoff, so that its queued notifications are not all attempted at once.
   void give_up(const active_call& c, const std::string& reason, std::optional<milliseconds> wished) {
     const auto to = c.receiver();
     const auto pause = pause_after_failure(to, wished);
@@ -568,12 +569,12 @@ class call_dispatcher : public base_actor {
     failing_.rest(to, std::nullopt, shared_.time.steady_ms() + pause.count());
   }
 
-  // The next of its group is sent only once the result is durable: after a crash, this one would else be sent behind it.
+  // The group's next call is sent only once this result is durable. Otherwise a crash could resend this call after the next one.
   void end(const active_call& c, call_verdict v) {
     record_result(c, std::move(v), [home = home_, m = result_on_disk{c.what, c.receiver()}] { home->tell(m); });
   }
 
-  // One record takes the call out of the outbox, and has its result: a command to its sender, or else a dead letter.
+  // One record removes the call from the outbox, and carries its result: a command to its sender, or else a dead letter.
   void record_result(const active_call& c, call_verdict v, std::function<void()> when_durable) {
     const auto& m = *c.message;
     const auto* call = m.call ? context_.service->call_of(m.payload.type()) : nullptr;
@@ -615,7 +616,7 @@ class call_dispatcher : public base_actor {
                    {{"context", context_.name}, {"reason", v.reason}, {"id", std::to_string(written->sequence)}});
   }
 
-  // The call stays in the queue where it waits, and is passed over when its turn comes.
+  // The call stays in its queue, and is skipped when it reaches the front.
   std::optional<rejection> resolve(const resolve_call& wanted) {
     const storage::outbox_ref ref{guard_.where, wanted.id};
     active_call c{{ref}, read_again(ref)};
@@ -688,12 +689,12 @@ class call_dispatcher : public base_actor {
   const std::uint64_t untried_from_ = std::max(shared_.first_sequence, status_.service.untried_from.load());  // a sequence
   circuit_breaker breaker_{limits_};
   rate_limiter rate_{settings_.rate_per_second, shared_.settings.place.shards};
-  std::string last_error_;  // of a try that counted against the service
+  std::string last_error_;  // of an attempt that counted against the service
   bool is_unauthorized_ = !status_.service.unauthorized.get().empty();
-  std::shared_ptr<return_address> home_;  // of the tries' outcomes
+  std::shared_ptr<return_address> home_;  // receives the results of attempts
   inbox inbox_;
 
-  // A call moves down this list; after a failed try it waits in failing_.
+  // A call passes through these queues in order. After a failed attempt it waits in failing_.
   std::deque<stored_message_ptr> stash_;  // until the reading from disk is done
   std::deque<stored_message_ptr> waiting_;
   message_groups groups_;

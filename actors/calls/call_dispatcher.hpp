@@ -1,9 +1,9 @@
-// Sends the calls of one context: those to an external service, or its notifications. It is the service's bulkhead: it limits places, time
-// and rate, and has its circuit breaker.
+// Sends the calls of one context: those to an external service, or its notifications. It is the service's bulkhead: it limits concurrency,
+// time and rate, and has its circuit breaker.
 //
-// A call is tried only once its record is durable. It leaves the outbox in the record that carries its result. The calls of one group
-// keep their order. A failed try is followed by others, with a back-off by receiver; what waits for its next try holds no place, and such
-// tries take half of the places at most. So a call that always fails holds up only its own group.
+// A call is attempted only once its record is durable. The record with its result removes it from the outbox. The calls of one group keep
+// their order. Failed attempts are retried with a backoff per receiver. A call in backoff holds no slot, and retries use at most half of
+// the slots, so a call that always fails blocks only its own group.
 #pragma once
 
 #include <cstdint>
@@ -54,11 +54,11 @@ struct call_dispatcher_dependencies {
   const std::shared_ptr<service_transport>& transport;
 };
 
-// Messages to it. `done` is called at most once, on any thread; it is dropped if the actor ends first.
+// Messages to the dispatcher. `done` is called at most once, on any thread; it is dropped if the actor ends first.
 
 /// service_status::paused has become false.
 struct calls_resumed {};
-/// Ends the pause of this call; without an id, of all calls.
+/// Ends the backoff of this call; without an id, of all calls.
 struct retry_calls {
   std::optional<storage::message_id> id;
   std::function<void(std::optional<rejection>)> done;

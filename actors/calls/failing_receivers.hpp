@@ -1,8 +1,7 @@
-// Receivers that could not be reached lately, and what waits for them. Pure: time is passed in.
+// Tracks receivers that failed recently, and the calls queued for them. Pure: time is passed in.
 //
-// Problem: a receiver that takes nothing must hold up no other, however many calls it has and for however long. Solution: it
-// rests for a while that grows with each failure; one of its calls is tried then, and the others wait behind it. What waits is
-// known by its place in the outbox only, so that there is room for as many as the outbox may hold.
+// A failing receiver must not block others, however many calls it has. It backs off for longer after each failure. Then one of its calls is
+// retried while the rest wait. Queued calls are held only as outbox references, so a full outbox fits in memory.
 #pragma once
 
 #include <algorithm>
@@ -21,18 +20,18 @@ namespace crema::actors {
 class failing_receivers {
  public:
   bool rests(const std::string& to) const { return all_.contains(to); }
-  /// Waits behind what waits already. `to` rests.
+  /// Queues a call for `to`, which must be in backoff.
   void add(const std::string& to, waiting_call l) {
     all_.at(to).waiting.push_back(l);
     ++waiting_;
   }
-  /// A try to tell `to` failed: for how many rests in a row now. What was on its way together fails together, and counts once.
+  /// Counts a failure of `to`, and returns the number of consecutive backoffs. Concurrent attempts that fail count once.
   std::uint32_t count_failure(const std::string& to) {
     auto& r = all_[to];
     if (!r.due_ms) ++r.failures;
     return r.failures;
   }
-  /// `failed` is to be tried again; none where that was given up.
+  /// Starts a backoff. `failed` is the call to retry, or nullopt if it was abandoned.
   void rest(const std::string& to, std::optional<waiting_call> failed, std::int64_t until_ms) {
     auto& r = all_[to];
     if (failed) {
@@ -48,7 +47,7 @@ class failing_receivers {
     r.due_ms = until_ms;
     due_.emplace(until_ms, to);
   }
-  /// The next receiver that has rested, and what to try; it rests until the outcome is known.
+  /// Returns the next receiver whose backoff has ended, and the call to retry. The receiver stays blocked until the outcome is known.
   std::optional<std::pair<std::string, waiting_call>> take_due(std::int64_t now_ms) {
     if (due_.empty() || due_.begin()->first > now_ms) return std::nullopt;
     const auto to = due_.begin()->second;
@@ -60,7 +59,7 @@ class failing_receivers {
     --waiting_;
     return std::pair(to, next);
   }
-  /// It was told something, or said a final "no": it rests no more. What waited for it, in order.
+  /// Ends the backoff after a success or a final rejection. Returns the queued calls, in order.
   std::deque<waiting_call> recovered(const std::string& to) {
     const auto at = all_.find(to);
     if (at == all_.end()) return {};
@@ -69,7 +68,7 @@ class failing_receivers {
     forget(to);
     return waiting;
   }
-  /// Ends the pause of the receiver for which this call waits; without one, of all. False: the call does not wait here.
+  /// Ends the backoff of this call's receiver, or of all receivers. Returns false if the call is not queued here.
   bool wake(const std::optional<storage::message_id>& id, std::int64_t now_ms) {
     bool found = false;
     for (auto& [to, r] : all_) {
@@ -81,7 +80,7 @@ class failing_receivers {
     }
     return found;
   }
-  /// When the next has rested; steady ms.
+  /// When the next backoff ends, on the steady clock.
   std::optional<std::int64_t> next_due_ms() const { return due_.empty() ? std::nullopt : std::optional(due_.begin()->first); }
   std::size_t count() const noexcept { return all_.size(); }
   std::size_t waiting() const noexcept { return waiting_; }
@@ -89,7 +88,7 @@ class failing_receivers {
  private:
   struct receiver {
     std::uint32_t failures = 0;
-    std::optional<std::int64_t> due_ms;  // none: one of its own is being tried
+    std::optional<std::int64_t> due_ms;  // nullopt while one of its calls is in flight
     std::deque<waiting_call> waiting;
   };
   void forget(const std::string& to) {

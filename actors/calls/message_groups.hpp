@@ -1,6 +1,6 @@
-// Keeps the order within a group: the calls of one aggregate, or what one person is told about one thing. Pure.
+// Keeps the order within a group: the calls of one aggregate, or the notifications to one person about one subject. Pure.
 //
-// Only the first call of a group is ever tried. The others wait here until it has ended, however many places are free.
+// Only the first call of a group is ever tried. The others wait here until it has ended, however many slots are free.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -18,10 +18,10 @@ namespace crema::actors {
 
 class message_groups {
  public:
-  /// A hash: two groups that share one only wait for each other.
+  /// A hash. A collision only makes two groups wait for each other.
   using name = std::size_t;
 
-  /// A call, and a notification that does not say what it is about, is about the aggregate that sent it.
+  /// Calls, and notifications without a subject, are grouped by the sending aggregate.
   static name name_of(const storage::stored_message& m) {
     static const notification to_nobody;
     const auto& n = m.payload.as<notification>() != nullptr ? *m.payload.as<notification>() : to_nobody;
@@ -32,7 +32,7 @@ class message_groups {
     return (hash(n.to) * odd + kind) * odd + number;
   }
 
-  /// Whether it is the first of its group. If not, it waits.
+  /// Returns true if the call is first in its group. Otherwise queues it.
   bool enter(name of, const storage::outbox_ref& ref) {
     const auto [at, is_first] = all_.try_emplace(of);
     if (is_first) return true;
@@ -41,12 +41,12 @@ class message_groups {
     if (s.has_failed) ++behind_failed_;
     return false;
   }
-  /// A try of its first has failed.
+  /// Notes a failed attempt of the group's first call.
   void mark_failed(name of) {
     auto& s = all_.at(of);
     if (!std::exchange(s.has_failed, true)) behind_failed_ += s.later.size();
   }
-  /// Its first is delivered or given up. Returns the next, which is the first now.
+  /// Removes the group's first call after its delivery or abandonment, and returns the next.
   std::optional<storage::outbox_ref> advance(name of) {
     const auto at = all_.find(of);
     auto& s = at->second;
@@ -64,7 +64,7 @@ class message_groups {
  private:
   struct group {
     bool has_failed = false;
-    std::list<storage::outbox_ref> later;  // than the first
+    std::list<storage::outbox_ref> later;  // the calls after the first
   };
   boost::unordered_flat_map<name, group> all_;
   std::size_t behind_failed_ = 0;

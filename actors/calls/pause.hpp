@@ -11,7 +11,7 @@
 
 namespace crema::actors {
 
-/// The calls go on once `request` is durable. `by` is for the log.
+/// The calls resume once `request` is durable. `by` is for the log.
 inline void resume_with(append_request& request, const context_declaration& service, context_status& status, directory& actors,
                         const char* by) {
   request.derived.meta.emplace_back(storage::paused_key(service), "");

@@ -12,7 +12,7 @@ class rate_limiter {
   rate_limiter(std::uint32_t per_second, std::uint32_t sharers)
       : interval_us_(per_second == 0 ? 0 : (1'000'000LL * sharers + per_second - 1) / per_second) {}
 
-  /// How long the next request has to wait; 0: it may leave now.
+  /// How long the next request has to wait; 0: it may be sent now.
   std::int64_t wait_us(std::int64_t now_us) const noexcept { return std::max<std::int64_t>(0, next_us_ - burst_us - now_us); }
   void take(std::int64_t now_us) noexcept { next_us_ = std::max(next_us_, now_us) + interval_us_; }
 

@@ -8,13 +8,13 @@
 
 namespace crema::actors {
 
-/// What is kept in memory of a call between its tries. The call itself is read from the outbox again.
+/// The in-memory state of a call between attempts. The call itself is read from the outbox again.
 struct waiting_call {
   storage::outbox_ref ref;
   std::size_t group = 0;  ///< message_groups::name
   std::uint32_t tries = 0;
-  bool has_left = false;                         ///< a try of this actor may have been carried out
-  std::optional<std::int64_t> recorded_ms = {};  ///< steady; nothing: not worked out yet
+  bool has_left = false;                         ///< an attempt by this actor may have been executed
+  std::optional<std::int64_t> recorded_ms = {};  ///< steady clock; nullopt until computed
 };
 
 }  // namespace crema::actors

@@ -14,7 +14,7 @@ namespace crema::actors {
 
 namespace {
 
-struct go_on {};  // entity → itself: a slowed delivery's time has come
+struct go_on {};  // entity → itself: a slowed delivery is due
 constexpr milliseconds look_whether_over_every{100};
 
 }  // namespace
@@ -50,7 +50,7 @@ caf::behavior entity::make_behavior() {
 }
 
 void entity::on_exit() {
-  // A caller whose chain was cut half-way is told so: its partners' steps undo themselves, and asking again might overtake that.
+  // An interrupted chain fails its caller. The partners' steps are undone automatically, and a retry could overtake those undos.
   if (const auto cause = chain_ ? chain_->cause.get() : nullptr) {
     const auto why =
         "The '" + declaration().name + "' that handled the request was restarted; the request's steps in other contexts are being undone.";
@@ -164,7 +164,7 @@ void entity::on_synced(const reference_data::sync_result& synced) {
   show_progress();
 }
 
-// True: an injected fault has the delivery now.
+// Returns true if an injected fault took over the delivery.
 bool entity::struck(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
@@ -177,7 +177,7 @@ bool entity::struck(delivery_ptr& d) {
       break;
     }
     case fault_kind::crash:
-      // Its supervisor hears of the end before the delivery comes back to it.
+      // The supervisor must learn of the termination before the delivery returns to it.
       ending_ = true;
       send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
       quit(caf::exit_reason::kill);
@@ -251,7 +251,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     }
   } catch (const std::exception& e) {
     record_handled(*d, true, "the handler threw an exception");
-    // A caller's chain is not tried again: its partners' steps undo themselves, and asking again might overtake that.
+    // A caller's chain is not retried. The partners' steps are undone automatically, and a retry could overtake those undos.
     if (so_far && !must_arrive(*d)) d->attempts = shared_.settings.poison_attempts;
     report_failure(std::move(d), e.what());
   }
@@ -306,7 +306,7 @@ void entity::send_asks(delivery_ptr d, outcome&& o, std::unique_ptr<chain> under
     c.questions.push_back({a->ask, a->trace.span_id, command, receiver->index, a->to.id, now_us});
     const bool may_be_elsewhere = shared_.settings.place.shards > 1 && (request.to || receiver->key_of);
     if (may_be_elsewhere && ask_elsewhere(*a, *declared))
-      a->acknowledged = true;  // it goes to nobody
+      a->acknowledged = true;  // it is not delivered
     else if (const auto bulkhead = shared_.directory.bulkhead(receiver->index).get())
       send_to(bulkhead, std::move(a));
     else
@@ -325,7 +325,7 @@ bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declare
   if (!declared.only_reads || receiver.key_of)
     throw std::logic_error("'" + declaration().name + "' asks '" + receiver.name + "' for " + std::string(declared.command->name) +
                            ", which lives in another shard; place both by the same value (placed_by, lives_with)");
-  const auto self = caf::actor_cast<caf::actor_addr>(this);  // weak: nobody waits for the answer where this actor ends
+  const auto self = caf::actor_cast<caf::actor_addr>(this);  // a weak handle: the pending read must not keep this actor alive
   shared_.read({false, receiver.index}, asked.to.id,
                [self, ask = asked.ask, to = asked.to, command = asked.payload](result<std::optional<stored_row>> row) {
                  send_to(caf::actor_cast<caf::actor>(self), seen_elsewhere{ask, to, command, std::move(row)});
@@ -333,7 +333,7 @@ bool entity::ask_elsewhere(const delivery& asked, const ask_declaration& declare
   return true;
 }
 
-// Its rules decide here: they are the same, and record nothing.
+// Runs the partner's decider locally, which is safe because it records nothing.
 void entity::on_seen(const seen_elsewhere& seen) {
   ask_reply r{.ask = seen.ask};
   const auto& context = shared_.system.contexts[seen.partner.context];
@@ -371,7 +371,7 @@ void entity::on_reply(ask_reply& r) {
   if (!chain_->refused) chain_->refused = std::move(r.refused);
   *(chain_->replies.end() - (chain_->questions.end() - at)) = std::move(r.answer);
   if (r.ticket) chain_->held.push_back(r.ticket);
-  // Also after a refusal: a retry that overtook an open ask would meet that ask's step, before its undo.
+  // Wait for all asks even after a rejection. A retry could otherwise overtake an open ask, and see its step before the undo.
   if (--chain_->open > 0) return;
   auto complete = std::move(chain_);
   if (complete->refused) {
@@ -385,10 +385,10 @@ void entity::on_reply(ask_reply& r) {
 }
 
 void entity::fail_chain(chain& c, const rejection& why) {
-  c.held.clear();  // what did succeed is undone
+  c.held.clear();  // undoes the successful steps
   record_handled(*c.cause, is_trouble(why.kind), name_of(why.kind));
-  // What must arrive is not consumed by a partner's failure: it comes again, and where that does not help, it is a dead letter. A partner
-  // that is switched off or full says nothing about the message.
+  // A partner's failure does not consume a durable message. It is redelivered, and eventually dead-lettered. A stopped or overloaded
+  // partner does not count as a failed attempt.
   const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded;
   if (must_arrive(*c.cause) && is_trouble(why.kind)) return report_failure(std::move(c.cause), why.detail, !out_of_reach);
   if (c.if_refused.empty()) return refuse(c.cause, why);
@@ -416,7 +416,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   return record;
 }
 
-// What the events cause elsewhere, by the declaration's policies and notifications, and the timers and calls that the decision asked for.
+// Adds the messages of the events' policies and notifications, and the decision's timers and calls.
 void entity::add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const {
   const auto add = [&](storage::address to, storage::lane where, value payload) -> storage::stored_message& {
     auto& m = all.emplace_back();
@@ -462,7 +462,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
         m.sweep_cursor = std::make_shared<const std::string>(storage::first_cursor(s, command));
       }
     }
-    if (d.compensating) continue;  // nobody is told of a step that never counted
+    if (d.compensating) continue;  // no notifications for compensating steps
     for (const auto& n : shared_.system.notifications) {
       auto text = n.event == &event.type() ? n.make(event.data(), meta) : std::nullopt;
       if (!text) continue;
@@ -478,7 +478,7 @@ void entity::add_messages(std::vector<storage::stored_message>& all, const deliv
     auto& m = add(self(), who_.guard.where, t.command);
     if (t.command) m.due_ms = shared_.time.wall().ms + t.after.count();
     m.timer_name = t.name;
-    m.compensating = d.compensating && t.name.empty();  // an undo does not wait for what may be cancelled
+    m.compensating = d.compensating && t.name.empty();  // an undo does not wait for a named timer, which may be cancelled
   }
 }
 
@@ -491,7 +491,7 @@ std::shared_ptr<const storage::stored_call> entity::stored_call_of(const service
   return stored;
 }
 
-// Captures the delivery: where the append is refused, the delivery comes back and a successor handles it.
+// Captures the delivery, so that it is redelivered to a successor if the append is refused.
 void entity::release_answer(append_request& request, const delivery_ptr& d) {
   if (d->kind != delivery_kind::request) return;
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(),
@@ -504,15 +504,15 @@ void entity::release_answer(append_request& request, const delivery_ptr& d) {
   });
 }
 
-// Whether the record tells another aggregate of its number that can be pending. That one's record is urgent then, and one commit takes
-// both.
+// Whether the record sends a message to an aggregate with the same number that can be pending. That aggregate's record is then urgent, and
+// both share a commit.
 bool entity::passes_wait_on(const storage::journal_record& r) const {
   return std::ranges::any_of(r.messages, [&](const auto& m) {
     return m.to.id == who_.id && m.to.context != declaration().index && shared_.system.contexts[m.to.context].is_pending;
   });
 }
 
-// Appends; then this actor's own figures and the others follow. Null: refused, nothing happened, and this actor is about to end.
+// Appends the record and updates the counters. Returns null if the append was refused; this actor then terminates.
 std::shared_ptr<const storage::journal_record> entity::append(append_request&& request, delivery& d, bool was_pending) {
   request.guard = who_.guard;
   // An ask's step waits for its asker's record. A client may be waiting for a call's result, or for a pending aggregate.
@@ -544,7 +544,7 @@ std::optional<rejection> entity::too_long_a_list(const outcome& o) const {
   return declaration().state->is_flat || o.events.empty() ? std::nullopt : outgrows_bounds(state_.fields, folded(o));
 }
 
-// Only requests and asks can be told to wait: what must arrive is taken, whatever it adds.
+// Backpressure applies only to requests and asks. Durable messages are always accepted.
 std::optional<rejection> entity::no_room(const delivery& d, const std::vector<storage::stored_message>& messages) const {
   if (d.acknowledged || must_arrive(d) || d.compensating) return std::nullopt;
   for (const auto& m : messages) {
@@ -575,7 +575,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
     return false;
   }
   if (d->kind == delivery_kind::ask) {
-    // The asker has not recorded its part: ours, and all that it causes, waits for that.
+    // This step and its messages are held until the asker records its own step.
     r.held = storage::hold{self(), d->correlation, own_span_, d->undo_command, std::move(r.messages)};
     r.messages.clear();
   }
@@ -597,7 +597,7 @@ bool entity::record(const delivery_ptr& d, outcome& o, const tickets& held, time
   return true;
 }
 
-// What follows an append at once. A request is answered later, by release_answer.
+// Runs immediately after an append. A request is answered later, by release_answer.
 void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer) {
   if (d.kind == delivery_kind::ask) {
     shared_.holds.enter(written->subject, written->hold_ref(), d.from, d.chain);
@@ -606,13 +606,13 @@ void entity::conclude(delivery& d, const std::shared_ptr<const storage::journal_
   } else if (d.kind != delivery_kind::request) {
     shared_.dispatcher.acknowledge(d);
   }
-  // Notifications first: what the other messages cause may be told to the same person, and must reach the call dispatcher later.
+  // Notifications go first. The other messages may cause notifications to the same person, which must reach the call dispatcher later.
   for (const bool notifications : {true, false})
     for (const auto& m : written->messages)
       if ((m.ref.where.partition == storage::call_partition) == notifications) shared_.dispatcher.dispatch(m);
 }
 
-// A chain that failed but is part of the aggregate's history all the same: recorded for nobody's answer.
+// Records the `if_refused` events of a failed chain. The caller still gets the rejection.
 void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
   outcome o;
   o.events = std::move(events);
@@ -621,7 +621,7 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
     return;
   }
   auto history =
-      std::make_shared<delivery>(shared_.dispatcher, delivery_kind::request);  // it stands in for a caller who gets the refusal instead
+      std::make_shared<delivery>(shared_.dispatcher, delivery_kind::request);  // a placeholder; the real caller gets the rejection
   history->acknowledged = true;
   history->to = d->to;
   copy_origin(*history, *d);
@@ -629,8 +629,8 @@ void entity::record_refused_chain(const delivery_ptr& d, std::vector<value> even
   refuse(d, std::move(why));
 }
 
-// Success without a change: a command that came twice, or one that only sets timers or makes calls. A message is consumed by it, a caller's
-// key is kept with the answer.
+// Succeeds without events: a duplicate command, or one that only sets timers or makes calls. A message is still consumed, and an
+// idempotency key is stored with the response.
 bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   if (!must_arrive(*d) && shared_.holds.any(self(), d->chain)) {
     refuse(d, rejection::overloaded("The last step of " + declaration().name + " " + std::to_string(who_.id) +
@@ -669,7 +669,7 @@ bool entity::answer_unchanged(const delivery_ptr& d, const outcome& o) {
   return true;
 }
 
-// What has happened outside does not go away because the rules refuse it.
+// An external fact must not be lost just because the decider rejects it.
 void entity::keep_as_dead_letter(delivery& d, const rejection& why) {
   const auto r = make_record(d, shared_.records.now());
   storage::dead_letter letter{{}, why.detail, 1, r->at};
@@ -702,10 +702,10 @@ void entity::refuse(const delivery_ptr& d, rejection why) {
   shared_.dispatcher.refuse(*d, std::move(why));
 }
 
-// What this aggregate says may come from a state that is not on disk yet.
+// A response may depend on state that is not durable yet.
 void entity::depend_on_own_records(delivery& d) const noexcept { d.depends_on = std::max(d.depends_on, last_appended()); }
 
-// What came back from a predecessor that failed has told of its wait already.
+// A delivery returned by a failed predecessor already has its wait span.
 void entity::record_wait(const delivery& d) {
   if (d.attempts > 0 || d.returns > 0) return;
   auto own = d.trace;

@@ -1,8 +1,8 @@
-// One aggregate in memory: decides on one message at a time, records the outcome, then tells the others. When the aggregate is passivated,
-// the actor is pooled until it becomes another one: to start and end an actor costs more than all that an order needs of it.
+// The actor of an active aggregate. It decides one message at a time, records the outcome, then sends the resulting messages. After
+// passivation it is pooled and reused, because spawning and terminating an actor costs more than its work for an order.
 //
-// Spawned by its partition supervisor, which alone sends to it (partners' replies apart). Loads its state row on its first
-// message. While a decision waits for partners, later messages wait here, in order, up to mailbox_max.
+// Spawned by its partition supervisor, which sends it all messages except partners' replies. Loads its state row on its first message.
+// While a decision waits for partners, later messages wait here, in order, up to mailbox_max.
 #pragma once
 
 #include <array>
@@ -35,22 +35,21 @@
 
 namespace crema::actors {
 
-/// An aggregate as its row has it.
+/// The contents of an aggregate's state row.
 struct aggregate_state {
   value fields;  ///< empty: not loaded
   std::uint64_t version = 0;
   std::uint64_t last_sequence = 0;  ///< of its last record with events
-  timestamp created;                ///< as stored_row has it
+  timestamp created;                ///< see stored_row::created
   bool archived = false;
   bool has_returned = false;  ///< it had a row when it was activated
 };
 
-/// What an entity shows of itself without being asked. Written by it, read by its supervisor: one that has finished all that it was
-/// sent may be passivated without a word.
+/// Progress that an entity publishes to its supervisor. An entity that has finished all its deliveries can be passivated without a message.
 struct entity_gauge {
   std::atomic<std::uint64_t> last_appended{0};  ///< sequence of its last record, of whichever aggregate
-  std::atomic<std::uint64_t> finished{0};       ///< deliveries taken, while none is under way or waits; set last
-  aggregate_state state;                        ///< the entity's; its supervisor's from its passivation to its next first delivery
+  std::atomic<std::uint64_t> finished{0};       ///< the number of deliveries received, updated only when idle; written last
+  aggregate_state state;                        ///< owned by the entity; by its supervisor from passivation until the next delivery
 };
 /// supervisor → pooled entity, with its first delivery: from now on it is this aggregate.
 struct become_aggregate {
@@ -58,21 +57,21 @@ struct become_aggregate {
   std::string key;
   delivery_ptr first;
 };
-/// supervisor → pooled entity: there are enough of you.
+/// supervisor → pooled entity: terminate, the pool is full.
 struct retire {};
-/// entity → supervisor: its handler failed on this delivery; it is gone.
+/// entity → supervisor: its handler failed on this delivery; the entity terminates.
 struct handler_failed {
   std::uint64_t id = 0, incarnation = 0;
   delivery_ptr with;
   std::string error;
-  bool counts = true;  ///< as one of its attempts; not where a partner was out of reach
+  bool counts = true;  ///< counts as an attempt; false if a partner was unavailable
 };
-/// entity → supervisor, from its last moment, however it ended. The number is that of the aggregate that it was last.
+/// entity → supervisor, on any termination. Carries the number of its last aggregate.
 struct entity_ended {
   std::uint64_t id = 0, incarnation = 0;
 };
 
-/// One for each node. It outlives all entities.
+/// One per node. It outlives all entities.
 struct entity_dependencies {
   const system_declaration& system;
   const runtime_settings& settings;
@@ -99,7 +98,7 @@ class entity : public base_actor {
   struct identity {
     std::uint64_t id = 0;
     std::string key;
-    std::uint64_t incarnation = 0;  ///< of the actor, whatever it is
+    std::uint64_t incarnation = 0;  ///< identifies the actor, across aggregates
     fence guard;
     std::shared_ptr<entity_gauge> gauge;
   };
@@ -112,7 +111,7 @@ class entity : public base_actor {
  private:
   using tickets = std::vector<std::shared_ptr<hold_ticket>>;
 
-  // What a partner was asked.
+  // An ask to a partner.
   struct question {
     std::uint64_t ask = 0;  // 0: answered
     std::array<std::uint8_t, 8> span_id{};
@@ -132,14 +131,14 @@ class entity : public base_actor {
     std::optional<rejection> refused;  // the first refusal of this round
   };
 
-  // Only while something keeps the entity from going on.
+  // Allocated only while the entity is blocked.
   struct obstacle {
     delivery_ptr slowed;
-    std::uint64_t hung_by = 0;        // the fault because of which the slowed delivery waits
-    std::list<delivery_ptr> backlog;  // behind that or a chain, in order
+    std::uint64_t hung_by = 0;        // the fault that blocks the slowed delivery
+    std::list<delivery_ptr> backlog;  // deliveries queued during a fault or a chain, in order
   };
 
-  // What an aggregate of another shard is, for an ask that only reads.
+  // The state of an aggregate in another shard, for a read-only ask.
   struct seen_elsewhere {
     std::uint64_t ask = 0;
     storage::address partner;
@@ -205,18 +204,18 @@ class entity : public base_actor {
   }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 
-  // Bytes count here: there is one of these for each active aggregate.
+  // Keep the members small: there is one entity per active aggregate.
   const entity_dependencies& shared_;
   identity who_;
   const caf::actor supervisor_;
   aggregate_state& state_ = who_.gauge->state;
-  std::uint64_t taken_ = 0;                      // deliveries, of all aggregates that it was
+  std::uint64_t taken_ = 0;                      // deliveries, over the actor's lifetime
   std::uint64_t asks_ = 0;                       // likewise
-  random_source random_{shared_.random.next()};  // of span ids: one for all would move from core to core
+  random_source random_{shared_.random.next()};  // for span ids; a shared source would bounce between cores
   std::unique_ptr<chain> chain_;
   std::unique_ptr<obstacle> obstacle_;
-  std::int64_t began_us_ = 0;  // the present handling, whose span is …
-  trace_context own_span_;     // … this
+  std::int64_t began_us_ = 0;  // when the current step began
+  trace_context own_span_;     // the current step's span
   bool busy_ = false;          // a chain or a slowed delivery is under way
   bool ending_ = false;
 };

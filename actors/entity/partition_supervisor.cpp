@@ -24,7 +24,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t read_chunk = 256;   // entries handed out between two looks at the mailbox
+constexpr std::size_t read_chunk = 256;   // entries dispatched between mailbox checks
 constexpr std::size_t stash_max = 10000;  // messages kept in memory while the lane is read from disk
 constexpr milliseconds sweep_every{500};
 constexpr std::size_t pooled_max = 32;
@@ -54,7 +54,7 @@ storage::dead_letter dead_letter_of(const delivery& d, const std::string& error,
   return letter;
 }
 
-// What came lately over a link that repeats, bounded: the second of two is known again.
+// A bounded set of recent deliveries, to detect the duplicates that an injected fault causes.
 class recently_heard {
  public:
   using name = std::pair<std::uint64_t, std::uint64_t>;
@@ -74,14 +74,14 @@ class recently_heard {
   std::deque<name> order_;
 };
 
-// The aggregates of one partition that are in memory: which actor each one is, which of them nobody needs any more, and what waits for
-// one that is restarted. An actor whose aggregate was passivated is pooled, to become the next one.
+// The active aggregates of one partition: their actors, their LRU order, and the deliveries that wait for a restart. The actors of
+// passivated aggregates are pooled for reuse.
 class active_entities {
  public:
   active_entities(base_actor& owner, const partition_supervisor_dependencies& shared, const context_declaration& context, fence guard)
       : owner_(owner), shared_(shared), context_(context), guard_(guard) {}
 
-  /// The number of the aggregate that `to` names; a new one where nobody has its key. Throws where the index cannot be read.
+  /// Resolves `to` to an aggregate number, and allocates one for a new key. Throws if the index cannot be read.
   std::uint64_t id_of(const storage::address& to) {
     if (to.key.empty()) return to.id;
     for (const auto* const ids : {&stored_ids_, &ids_by_key_})
@@ -97,13 +97,13 @@ class active_entities {
 
   bool contains(std::uint64_t id) const { return slots_.contains(id); }
 
-  /// To the aggregate with the number `d->to.id`, which is activated where it is not in memory.
+  /// Delivers to aggregate `d->to.id`, activating it if necessary.
   void deliver(delivery_ptr d) {
     const auto at = activate(d->to.id, d->to.key);
     touch(at);
     auto& s = *at;
     if (s.state == slot_state::active) return hand_over(s, std::move(d));
-    // Messages that come back from a failed aggregate and newer ones meet here: by their place in the log, each sender's order holds.
+    // Merge redelivered and new messages by log position, which preserves each sender's order.
     const auto comes_after_it = [&](const delivery_ptr& other) {
       return d->kind == delivery_kind::message && other->kind == delivery_kind::message && d->ref.id < other->ref.id;
     };
@@ -111,16 +111,16 @@ class active_entities {
     waiting.insert(std::find_if(waiting.begin(), waiting.end(), comes_after_it), std::move(d));
   }
 
-  /// Whether the actor that says so is still the aggregate with this number.
+  /// Whether this incarnation still serves this aggregate.
   bool is_current(std::uint64_t id, std::uint64_t incarnation) const {
     const auto at = slots_.find(id);
     return at != slots_.end() && at->second->by.incarnation == incarnation;
   }
 
-  /// The delivery at which its handler failed is the first that it gets after its restart.
+  /// The delivery that failed is the first one after the restart.
   void deliver_first_after_restart(std::uint64_t id, delivery_ptr d) { slots_.at(id)->waiting_list().push_front(std::move(d)); }
 
-  /// Its actor has ended. Says how often it failed lately; restart() brings it back.
+  /// Notes that the aggregate's actor terminated, and returns its recent failure count. restart() reactivates it.
   std::uint32_t mark_failed(std::uint64_t id) {
     const auto p = slots_.at(id);
     p->state = slot_state::restarting;
@@ -134,12 +134,12 @@ class active_entities {
     if (at != slots_.end() && at->second->state == slot_state::restarting) start(*at->second);
   }
 
-  /// The aggregate that an actor was when it ended; nothing where that is none of these.
+  /// Returns the aggregate that the terminated actor served, or nullopt if it is not an active one.
   std::optional<std::uint64_t> ended(const entity_ended& m) {
     if (is_current(m.id, m.incarnation)) return m.id;
     const auto is_it = [&](const worker& w) { return w.incarnation == m.incarnation; };
     if (std::erase_if(pooled_, is_it) > 0) return std::nullopt;
-    // It ended before it learnt what it has become.
+    // The actor terminated before it received its aggregate.
     const auto at = std::find_if(slots_.begin(), slots_.end(), [&](const auto& entry) { return is_it(entry.second->by); });
     return at == slots_.end() ? std::nullopt : std::optional(at->first);
   }
@@ -154,7 +154,7 @@ class active_entities {
     by_use_.clear();
   }
 
-  /// Passivates those that were not used for long. One that is not idle goes to the back, so each is looked at once.
+  /// Passivates aggregates that have been unused for long. A busy one moves to the back, so each is visited once.
   void sweep() {
     const auto now = shared_.time.steady_ms();
     while (!by_use_.empty()) {
@@ -173,10 +173,10 @@ class active_entities {
     caf::actor handle;
     std::uint64_t incarnation = 0;
     std::shared_ptr<entity_gauge> gauge;
-    std::uint64_t sent = 0;        // deliveries, in its whole life
-    bool knows_aggregate = false;  // which it has become; it is told with the first delivery
+    std::uint64_t sent = 0;        // deliveries, over the actor's lifetime
+    bool knows_aggregate = false;  // the first delivery assigns the aggregate
   };
-  // Bytes count here: there is one for each active aggregate, and with its links in the list it fills 128.
+  // Keep it small: there is one per active aggregate. With its list pointers, it fills 128 bytes.
   struct slot {
     std::uint64_t id = 0;
     worker by;
@@ -196,7 +196,7 @@ class active_entities {
 
   void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
 
-  // A cache that is full begins anew. False: there is to be none.
+  // Clears a full cache. Returns false if caching is disabled.
   template <class Map>
   bool make_room_in(Map& cache) const {
     const auto entries_max = shared_.settings.cached_max / shared_.settings.partitions;
@@ -210,7 +210,7 @@ class active_entities {
     const auto p = at->second = by_use_.emplace(by_use_.end());
     p->id = id;
     p->key = key;
-    // Two for each that is activated: the number shrinks even if some cannot be passivated.
+    // Try two per activation, so that the count shrinks even if some cannot be passivated.
     for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
     count_active();
     start(*p);
@@ -264,7 +264,7 @@ class active_entities {
            static_cast<std::int64_t>(std::min(shared_.settings.kept_awake_max, shared_.settings.awake_max));
   }
 
-  // Nothing is on its way to it, under way or waiting there, and what it recorded is on disk, from where it is activated again.
+  // Idle means no delivery in flight or queued, and all records durable, since reactivation reads from disk.
   bool is_idle(const slot& s) const {
     if (s.state != slot_state::active || !s.by.handle || s.by.gauge->finished.load(std::memory_order_acquire) != s.by.sent) return false;
     const auto last = s.by.gauge->last_appended.load(std::memory_order_relaxed);
@@ -292,9 +292,9 @@ class active_entities {
   std::list<slot> by_use_;                                            // least recently used first
   boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
   id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
-  id_map stored_ids_;                                                 // as the index had them; a key keeps its number
+  id_map stored_ids_;                                                 // cached from the index; a key's number never changes
   boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
-  std::int64_t counted_ = 0;                                          // slots, as the node's figures have them
+  std::int64_t counted_ = 0;                                          // the slot count last reported to the node
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };
@@ -313,7 +313,7 @@ class partition_supervisor : public base_actor {
   }
 
   caf::behavior make_behavior() override {
-    // In the directory before the barrier is queued: a message behind the barrier that found nobody would be lost until the next start.
+    // Register before the barrier. A later message without a receiver would not be delivered until the next start.
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     open_lane();
     send_after(this, sweep_every, sweep_now{});
@@ -390,8 +390,8 @@ class partition_supervisor : public base_actor {
     receive_parked();
   }
 
-  // What a predecessor appended last is on disk now: only from here on do aggregates wake with the state that it left. Steps that nobody
-  // confirmed are undone first: a caller would take such a step for one that stands. False: the lane cannot be read.
+  // The predecessor's appends are now durable, so aggregates can load their latest state. Unconfirmed steps are undone first, or a caller
+  // would take them for final. Returns false if the lane cannot be read.
   bool admit_requests() {
     if (admits_requests_) return true;
     std::vector<inbox::left_step> left;
@@ -410,7 +410,7 @@ class partition_supervisor : public base_actor {
     return true;
   }
 
-  // Of what was stashed, in its order.
+  // Delivers the stashed deliveries of these kinds, in order.
   void unstash(std::initializer_list<delivery_kind> kinds) {
     for (auto& d : std::exchange(stash_, {})) {
       if (std::find(kinds.begin(), kinds.end(), d->kind) != kinds.end())
@@ -424,7 +424,7 @@ class partition_supervisor : public base_actor {
     for (auto& d : shared_.dispatcher.unpark(guard_.where)) receive(std::move(d));
   }
 
-  // Asks are told apart by their asker and its number for them; messages by their name for ever.
+  // An ask is identified by its asker and ask number, a durable message by its permanent id.
   bool came_before(const delivery& d) {
     if (d.kind == delivery_kind::ask) return !heard_asks_.first_time({d.reply_to.id(), d.ask});
     return !heard_messages_.first_time({d.ref.id.sequence, d.ref.id.index});
@@ -433,7 +433,7 @@ class partition_supervisor : public base_actor {
   void receive(delivery_ptr d) {
     if (d->may_come_twice && d->epoch == 0 && came_before(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
-    // A predecessor read it from disk and so does this one: an earlier run's step is in nobody's memory.
+    // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
     if (d->kind == delivery_kind::undo && !returned_from_here && d->ref.id.sequence < shared_.first_sequence)
       return shared_.dispatcher.acknowledge(*d);
     if (d->kind != delivery_kind::message && !admits_requests_) {
@@ -462,16 +462,16 @@ class partition_supervisor : public base_actor {
     try {
       id = entities_.id_of(d->to);
     } catch (const std::exception& e) {
-      // Not "there is none": a second aggregate under the key would be made. Asking again would find the same.
+      // Treating this as "not found" would create a second aggregate for the key. A retry would fail in the same way.
       ++d->attempts;
       return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
     }
     const auto limit = static_cast<std::int64_t>(shared_.settings.awake_max);
     if (d->kind == delivery_kind::request && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
-      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.awakeMax)."));
+      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
     d->to.id = id;
     d->epoch = guard_.epoch;
-    // It has reached its lane: were it parked for its receiver's deaths, later messages would overtake it.
+    // It has reached its lane. If it were parked because its receiver keeps dying, later messages would overtake it.
     if (must_arrive(*d)) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }
@@ -504,7 +504,7 @@ class partition_supervisor : public base_actor {
       dead_letter(*d, error);
   }
 
-  // Until it is done, something of a refused request stands: it is tried for ever. Its aggregate goes on meanwhile.
+  // An undo is retried forever, since part of a rejected request stays in effect until then. Its aggregate keeps handling other messages.
   void undo_later(delivery_ptr d, const std::string& error) {
     const auto& s = shared_.settings;
     shared_.undos.failed(d->ref, error);
@@ -520,7 +520,7 @@ class partition_supervisor : public base_actor {
     failing_undos_.emplace(d->ref, std::move(d));
   }
 
-  // It is activated again from what is durable, and its last record may not be yet: behind a round of the journal.
+  // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
   void restart_later(std::uint64_t id) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
@@ -529,7 +529,7 @@ class partition_supervisor : public base_actor {
     shared_.journal.append({.on_durable = {[self, wait, id] { send_after(self, wait, restart_now{id}); }}});
   }
 
-  // The message is kept for people to see; its asker gets an answer.
+  // Stores the message for operators, and answers any waiting caller.
   void dead_letter(delivery& d, const std::string& error) {
     auto& names = shared_.dispatcher.timer_names();
     if (d.is_named_timer && names.judge(d.ref) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
@@ -561,7 +561,7 @@ class partition_supervisor : public base_actor {
   inbox inbox_;
   std::deque<delivery_ptr> stash_;  // until the reading from disk is done
   active_entities entities_;
-  std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each until its next try
+  std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each waits for its next attempt
   recently_heard heard_asks_, heard_messages_;
   bool admits_requests_ = false;  // requests, asks and undos wait until the first barrier
 };

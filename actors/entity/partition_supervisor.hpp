@@ -1,5 +1,5 @@
-// Gives each message to its aggregate, and restarts the ones that fail: one supervisor for each partition of a context. Owns no business
-// data: losing it loses nothing.
+// Routes messages to aggregates, and restarts failed ones. Each partition of a context has one supervisor. It owns no business data, so it
+// can be restarted without loss.
 //
 // Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
 // durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters.

@@ -14,8 +14,8 @@ namespace {
 
 struct predecessor_is_on_disk {};
 
-// Takes in what other shards tell the aggregates of this one, each message once: how far each of them has come stands in the same record
-// as the messages. From there they go their way as all others do.
+// Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
+// dispatched like local messages.
 class arrivals : public base_actor {
  public:
   arrivals(caf::actor_config& cfg, const arrivals_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -68,7 +68,7 @@ class arrivals : public base_actor {
       m.ref.where = m.sweep_cursor ? storage::lane{m.to.context, storage::sweep_partition} : shared_.locations.lane_of(m.to);
       request.record->messages.push_back(std::move(m));
     }
-    request.not_before = b.last.sequence + 1;  // so that what follows comes later in the events of all shards
+    request.not_before = b.last.sequence + 1;  // so that effects follow their cause in the merged event stream
     const auto written = shared_.journal.append(std::move(request));
     if (!written) return quit();
     last = b.last;
@@ -76,8 +76,8 @@ class arrivals : public base_actor {
   }
 
   const arrivals_dependencies shared_;
-  bool is_ready_ = false;                                               // what a predecessor took in is on disk
-  std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // that was appended here
+  bool is_ready_ = false;                                               // the predecessor's appends are durable
+  std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // the last message appended
 };
 
 }  // namespace

@@ -14,7 +14,7 @@
 
 namespace crema::actors {
 
-/// `done`: once they are durable here, on any thread. Not called: they have to be sent again, later.
+/// `done` is called on any thread once the messages are durable here. If it is not called, they must be resent.
 struct arriving {
   message_batch what;
   std::function<void(const batch_receipt&)> done;

@@ -33,7 +33,7 @@ class bulkhead : public base_actor {
         status_(shared.contexts[context.index].bulkhead) {}
 
   caf::behavior make_behavior() override {
-    publish();  // what a predecessor showed last is over
+    publish();  // resets the status that a predecessor published
     return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
                   [this](sweep_deadlines) {
                     armed_for_ms_.reset();
@@ -154,7 +154,7 @@ class bulkhead : public base_actor {
     arm();
   }
 
-  // One timer, for the earliest deadline. A later one than needed is left to run out: it finds nothing, or what is next.
+  // Keeps one timer, for the earliest deadline. Obsolete timers are not cancelled, since firing them is harmless.
   void arm() {
     if (deadlines_.empty()) return;
     const auto next = deadlines_.begin()->first;

@@ -1,5 +1,5 @@
-// Stands in front of a context and lets other contexts' asks through: so many in flight, so many waiting, with a call time-out and a
-// circuit breaker. Every ask that passes ends in exactly one of reply, refusal, time-out.
+// Guards a context against asks from other contexts, with a concurrency limit, a queue limit, a timeout and a circuit breaker. Every ask
+// has exactly one outcome: a reply, a rejection or a timeout.
 #pragma once
 
 #include <vector>

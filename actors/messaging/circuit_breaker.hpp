@@ -1,4 +1,4 @@
-// When a partner is doing badly, stop asking it for a while. Pure: time is passed in; one owner, no lock.
+// A circuit breaker: stops asks to a failing or slow partner for a while. Pure: time is passed in. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,17 @@ class circuit_breaker {
  public:
   explicit circuit_breaker(const bulkhead_settings& s) : settings_(s) {}
 
-  /// May a call go through now? In half-open state only so many probes at a time.
+  /// Whether a call may proceed now. A half-open circuit limits concurrent probes.
   bool admit(std::int64_t now_ms);
   /// Each admitted call reports once.
   void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms);
 
   circuit_state state() const noexcept { return state_; }
-  /// How long it stays open; 0 where it is not.
+  /// The remaining open time, or 0 if the circuit is not open.
   std::int64_t open_for_ms(std::int64_t now_ms) const noexcept;
 
   circuit_counts window() const noexcept { return counts_; }
-  /// The window as it was when the circuit opened last. A probe that fails opens it again, and is then the only call of it.
+  /// The window when the circuit last opened. After a failed probe, it contains only that probe.
   circuit_counts at_opening() const noexcept { return at_opening_; }
 
  private:

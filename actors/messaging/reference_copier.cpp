@@ -12,8 +12,8 @@ namespace crema::actors {
 
 namespace {
 
-// It repeats its question to each shard until that one has answered the latest round and lacks no part. Then it sends nothing.
-// A version is sent only once it is durable here.
+// Polls each shard until it has answered the latest round and lacks no part. Then the copier is silent. A version is sent only once it is
+// durable here.
 class reference_copier : public base_actor {
  public:
   reference_copier(caf::actor_config& cfg, const reference_copier_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -90,7 +90,8 @@ class reference_copier : public base_actor {
     proceed();
   }
 
-  // `seen`: in another shard. It is higher only if this shard has lost commits, or if this leader is deposed and commits no more.
+  // `seen` is the version that another shard has. It is higher only if this shard has lost commits, or if this leader is deposed and
+  // commits no more.
   void update_own_part(part::version_type seen) {
     auto rows = storage::read_reference_rows(*shared_.store.read(), shared_.system);
     const auto before = parts_[own_].version;
@@ -213,7 +214,7 @@ class reference_copier : public base_actor {
   const shard_id own_ = shared_.settings.place.shard, shards_ = shared_.settings.place.shards;
   // An answer to a predecessor's question proves nothing about the present.
   const std::uint64_t session_ = random_source(shared_.settings.seed).next() + static_cast<std::uint64_t>(shared_.time.steady_us());
-  std::vector<part> parts_;  // by owner, as they were appended. Empty until load(), as the next
+  std::vector<part> parts_;  // by owner, as they were appended. Empty until load(), like the next member
   std::vector<peer> peers_;
   std::list<waiter> waiting_;
   std::uint64_t round_ = 0;

@@ -21,16 +21,16 @@ struct look_for_receipt {
   storage::message_id of;
 };
 
-// Sends what a context's aggregates in another shard are told: one lane of the outbox, a batch at a time, until its receipt comes. So the
-// messages keep their order, and a receiver that stands still has no more than one batch.
-// A batch or its receipt may be lost. It is sent again, to the leader of that shard, and `arrivals` knows it.
+// Sends one outbox lane to a context in another shard, one batch at a time, and waits for each receipt. This preserves order, and limits a
+// stalled receiver to one batch. If a batch or receipt is lost, the batch is resent to that shard's leader, where `arrivals` deduplicates
+// it.
 class relay : public base_actor {
  public:
   relay(caf::actor_config& cfg, const relay_dependencies& shared, fence guard)
       : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::leaves_for(guard.where)) {}
 
   caf::behavior make_behavior() override {
-    // Before the barrier: what comes behind it finds somebody.
+    // Register before the barrier, so that later messages have a receiver.
     shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));
     wait_for_disk();
     return handle([this](more_leaves) { wait_for_disk(); },
@@ -53,7 +53,7 @@ class relay : public base_actor {
     std::vector<storage::outbox_ref> refs;
   };
 
-  // Nothing leaves that a crash could still undo; and what a predecessor has consumed is gone from disk by then.
+  // Only durable messages are sent. After the barrier, messages that a predecessor consumed are also gone from disk.
   void wait_for_disk() {
     has_more_ = waits_for_disk_;
     if (std::exchange(waits_for_disk_, true)) return;
@@ -81,7 +81,7 @@ class relay : public base_actor {
          there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
          there = at->next()) {
       next.refs.push_back(storage::parse_outbox_key(at->key(), shared_.types));
-      messages.append(at->value().substr(1));  // behind the mark that it is no hold
+      messages.append(at->value().substr(1));  // skips the tag that distinguishes holds
     }
     if (next.refs.empty()) return std::nullopt;
     next.what.last = next.refs.back().id;
@@ -89,7 +89,7 @@ class relay : public base_actor {
   }
 
   void take_receipt(const batch_receipt& r) {
-    if (!under_way_ || r.last != under_way_->what.last) return;  // of a batch that was sent again
+    if (!under_way_ || r.last != under_way_->what.last) return;  // a duplicate receipt for a resent batch
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::move(under_way_->refs);
     if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();

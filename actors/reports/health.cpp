@@ -1,4 +1,4 @@
-// How a node is doing: health, circuit breakers, the supervision tree, contexts and books.
+// Status reports: health, circuit breakers, the supervision tree, contexts and books.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -20,7 +20,7 @@ using nlohmann::json;
 
 namespace {
 
-// DOWN: what would add to a full one is refused.
+// DOWN if an outbox is full, since requests that would add to it are rejected.
 json outbox_health(const services& s) {
   json full = json::array();
   for (const auto& c : s.system.contexts)
@@ -38,7 +38,7 @@ json notifications_health(const services& s) {
   return {{"status", "UP"}, {"failingReceivers", failing}, {"waitingForThem", waiting}};
 }
 
-// UP all the same: what is wrong is the machine's.
+// Stays UP: a wrong clock is a problem of the machine.
 json clock_health(const services& s, const guarded_clock& clock) {
   const auto now = clock.look();
   json j{{"status", "UP"}, {"jumps", now.jumps}};
@@ -63,7 +63,7 @@ void add_strategy(json& to, const std::vector<std::int64_t>& failures_ms, const 
   to["restartsInPeriod"] = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
 }
 
-// What takes steps back and failed so far. The record of the step tells since when.
+// Describes a failing undo. Its start time comes from the step's record.
 json undo_of(const pending_undos::entry& e, const services& shared) {
   json j{{"aggregate", shared.system.contexts[e.subject.context].name + "/" + std::to_string(e.subject.id)},
          {"undo", e.command},
@@ -109,7 +109,7 @@ json json_of(const book_declaration& book, const book_sums::summary& s, const st
   return j;
 }
 
-// It counts the events of a context that is not used, and has counted none.
+// Whether the book belongs to an unused context and has counted no event.
 bool is_idle(const services& shared, const book_declaration& book, const book_sums::summary& s) {
   const auto is_unused = [&](const book_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
   return s.balanced() && s.left == 0 && std::ranges::any_of(book.entries, is_unused);
@@ -139,7 +139,7 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
             {"bytesLimit", usage.bytes_limit},
             {"bytesInMemory", usage.memory_bytes},
             {"slowsCommits", usage.slows_commits},
-            {"damagedValues", shared.scrub.damaged.load()}};  // what is whole is served all the same
+            {"damagedValues", shared.scrub.damaged.load()}};  // intact data is still served
   if (const auto missing = shared.store.short_of(); missing != storage::shortage::none)
     room["shortOf"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
   return {{"journal", {{"status", shared.journal.failed() ? "DOWN" : "UP"}, {"queue", shared.journal.depth()}}},

@@ -1,5 +1,5 @@
-// The metrics that are sampled when somebody asks for them. Those that count events are made where these happen.
-// The gauges end with the sampler, so a node that has lost the leadership of a shard no longer reports them.
+// Metrics that are sampled at scrape time. Event counters are created where the events occur. The gauges are destroyed with the sampler, so
+// a node that has lost the leadership of a shard no longer reports them.
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -18,7 +18,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
   const auto gauge = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
     samplers.emplace_back([metric = shared.metrics.make_scoped_gauge(name, help, of), read] { metric->set(read()); });
   };
-  // Shows as a counter what others count in a number of their own.
+  // Exposes a count that is maintained elsewhere as a counter.
   const auto counter = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
     samplers.emplace_back([metric = shared.metrics.make_counter(name, help, of), read, shown = 0.0]() mutable {
       const auto counted = read();
@@ -60,7 +60,7 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
         [usage] { return usage->memory_bytes; });
   counter("crema_scrubbed_bytes_total", "Stored bytes verified against their checksums", value_of(shared.scrub.bytes));
   counter("crema_scrub_rounds_total", "Completed scrubs of the store", value_of(shared.scrub.rounds));
-  // This one stays: the damage is on this node's disk, whichever node leads.
+  // This gauge outlives the sampler: the damage is on this node's disk, whichever node leads.
   const auto damaged = shared.metrics.make_gauge("crema_damaged_values", "Stored values that the last scrub found damaged");
   samplers.emplace_back([damaged, read = value_of(shared.scrub.damaged)] { damaged.set(read()); });
   counter("crema_clock_jumps_total", "System clock jumps that the node accepted", [&time] { return time.look().jumps; });

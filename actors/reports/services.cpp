@@ -1,4 +1,4 @@
-// How the external services of a node are doing, and which contexts are worth showing.
+// Reports the status of external services, and decides which contexts reports list.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-// What a node tells of what happened: the recent spans, and the causal tree of an aggregate, from the journal.
+// Trace reports: recent spans, and an aggregate's causal tree from the journal.
 #include <algorithm>
 #include <array>
 #include <limits>
@@ -18,7 +18,7 @@ namespace {
 
 using storage::causal_step;
 
-// What the ring still knows of a trace: more exact times than the journal's milliseconds, the commit, tries that failed.
+// Adds details from the span ring, if still there: sub-millisecond times, the commit and failed attempts.
 class span_lookup {
  public:
   explicit span_lookup(const telemetry::trace_ring& ring) : ring_(ring) {}
@@ -44,9 +44,9 @@ struct hop {
 
 std::int64_t end_of(const telemetry::span& s) { return s.start_us + s.duration_us; }
 
-// Tries of one message have the same parent and receiver, and spans of their own.
+// Attempts of one message have the same parent and receiver, and spans of their own.
 void add_spans(hop& h, const telemetry::span& handled, const std::vector<telemetry::span>& all) {
-  // A message that its lane read from disk began to wait anew: then the journal knows better.
+  // The wait span restarts when a message is read from disk. The journal's time is then more accurate.
   constexpr std::int64_t same_moment_us = 2000;
   const auto sent = h.queued;
   h.handled = end_of(handled);
@@ -120,7 +120,7 @@ class tree_writer {
     return j;
   }
 
-  // Its tries are the spans that this node still has, from while it was in the outbox. The last ones are listed.
+  // Lists the call's last attempts, from the spans that this node still has for its time in the outbox.
   void add_call(json& j, const storage::stored_message& call, const causal_step& step) {
     constexpr std::size_t tries_listed_max = 20;
     constexpr std::int64_t same_moment_us = 2000;
@@ -161,7 +161,7 @@ class tree_writer {
     if (!h.notes.empty()) j["notes"] = h.notes;
   }
 
-  // Among the events of all shards.
+  // The offset in the merged event stream of all shards.
   std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept {
     return sequence * shared_.settings.place.shards + shard;
   }

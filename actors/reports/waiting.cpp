@@ -1,6 +1,6 @@
-// What is open in a node, why, and since when: steps that may yet be taken back, durable messages that nobody has consumed, dead letters.
+// Reports pending holds, unconsumed durable messages and dead letters, with reasons and ages.
 //
-// Reads one short snapshot. What a commit has not reached yet is left out: it has not waited.
+// Reads one short-lived snapshot. Uncommitted entries are omitted, since they have not waited yet.
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t listed_max = 100;
 constexpr int timers_read_max = 10000;
 
-/// What is wrong comes first.
+/// In report order: problems first.
 enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, behind_another, on_its_way, asker_under_way, not_due };
 
 std::string_view name_of(reason r) noexcept {
@@ -37,18 +37,18 @@ struct waiting {
   storage::outbox_ref ref;
   failed_tries::entry failed = {};
   pending_holds::step step = {};         // of a hold
-  stored_message_ptr message = nullptr;  // else
+  stored_message_ptr message = nullptr;  // set unless it is a hold
 };
 
 bool goes_first(const waiting& a, const waiting& b) { return std::tie(a.why, a.ref.id) < std::tie(b.why, b.ref.id); }
 
-// Sorts, and keeps what is listed.
+// Sorts the entries, and truncates them to the report's limit.
 void choose(std::vector<waiting>& all) {
   std::sort(all.begin(), all.end(), goes_first);
   if (all.size() > listed_max) all.resize(listed_max);
 }
 
-// The oldest messages of each lane: no more of one than are listed of all.
+// The oldest messages of each lane, up to the report's limit per lane.
 std::vector<storage::outbox_ref> oldest_messages(const storage::snapshot& now, const type_catalog& types,
                                                  std::optional<std::uint16_t> context) {
   std::vector<storage::outbox_ref> found;
@@ -78,7 +78,7 @@ stored_message_ptr decode(std::string_view bytes, const type_catalog& types) {
   return std::make_shared<const storage::stored_message>(decode_waiting(bytes, types));
 }
 
-// What takes its messages one after the other: an aggregate, the receiver of notifications, or a service those of one aggregate.
+// The unit of ordered delivery: an aggregate, a notification's recipient, or one aggregate's calls to a service.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
   if (n != nullptr ? n->to.empty() : m.call != nullptr)
@@ -101,7 +101,7 @@ class lister {
  public:
   lister(const services& shared, const storage::snapshot& now) : shared_(shared), now_(now) {}
 
-  // What is known of it without reading it.
+  // Describes a message without reading it.
   waiting look_at(const storage::outbox_ref& ref) const {
     waiting w{reason::on_its_way, ref};
     if (const auto undo = shared_.undos.find(ref))
@@ -183,7 +183,7 @@ class lister {
     return w.why == reason::on_its_way && status.bulkhead.state == circuit_state::open ? reason::circuit_open : w.why;
   }
 
-  // The next ones first.
+  // Earliest due time first.
   void add_timers(std::vector<waiting>& all, std::optional<std::uint16_t> context) const {
     const auto at = now_.open(storage::table::timers);
     int read = 0;
@@ -294,7 +294,7 @@ json calls_report(const services& shared, const storage::snapshot& now, std::opt
 
 namespace {
 
-// A restore into other shards may part two requests with one key. The key goes with the later one.
+// A restore that reshards may separate two requests with one key. The key goes with the later one.
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
   if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.home_of) return false;
@@ -303,7 +303,7 @@ bool has_lost_its_key(const services& shared, const storage::dead_letter& letter
 
 }  // namespace
 
-// Sent again, a request or an ask may do what its caller has had done since, by asking again.
+// Replaying a request or an ask may duplicate an effect, because its caller may have retried it since.
 std::optional<std::string> why_given_up(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
   if (letter.was == storage::letter_kind::message) return std::nullopt;
   if (letter.was == storage::letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain was undone.";

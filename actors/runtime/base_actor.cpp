@@ -14,7 +14,7 @@ namespace {
 caf::empty_type_erased_tuple no_content;
 
 // CAF itself is not built for the thread sanitizer, which therefore cannot see that a mailbox hands memory over from one thread to the
-// next. These tell it. In other builds they do nothing.
+// next. These annotations declare that ordering. In other builds they do nothing.
 #if defined(__SANITIZE_THREAD__)
 void happens_before(const void* by) { __tsan_release(const_cast<void*>(by)); }
 void happens_after(const void* by) { __tsan_acquire(const_cast<void*>(by)); }
@@ -77,7 +77,7 @@ void await_all_actors(const caf::actor_system& actors) {
 #if defined(__SANITIZE_THREAD__)
 
 void base_actor::launch(caf::execution_unit* host, bool lazy, bool hide) {
-  happens_before(this);  // what its creator wrote
+  happens_before(this);  // publishes the creator's writes
   caf::event_based_actor::launch(host, lazy, hide);
 }
 
@@ -87,7 +87,7 @@ void base_actor::enqueue(caf::mailbox_element_ptr element, caf::execution_unit* 
 }
 
 bool base_actor::cleanup(caf::error&& reason, caf::execution_unit* host) {
-  happens_before(this);  // what it wrote in on_exit
+  happens_before(this);  // publishes the writes of on_exit
   happens_before(&home_system());
   return caf::event_based_actor::cleanup(std::move(reason), host);
 }

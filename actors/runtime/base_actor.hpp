@@ -1,7 +1,7 @@
-// How a message gets into an actor's mailbox, and from there to its handler (docs/adr/0076). A message is one value of any type.
+// Message passing and dispatch for actors (docs/adr/0076). A message is one value of any type.
 //
 // CAF's own send() compiles 250 functions for each type, to print, copy and serialise it; these messages never leave the process. Streams,
-// receive time-outs and skipped messages do not work here: CAF looks for all of them with each message. Sending is thread-safe.
+// receive time-outs and skipped messages are not supported, which saves CAF's checks for them on each message. Sending is thread-safe.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -33,7 +33,7 @@ struct envelope final : sealed_envelope {
 
 void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox_element_ptr sent);
 
-/// What is sent to nobody, or to an actor that has ended, is destroyed.
+/// The message is destroyed if the handle is empty or the actor has terminated.
 template <class Message>
 void send_to(const caf::actor& to, Message message) {
   if (to) to->enqueue(caf::mailbox_element_ptr(new envelope<Message>(std::move(message))), nullptr);
@@ -44,7 +44,7 @@ void send_after(const caf::actor& to, std::chrono::nanoseconds delay, Message me
   schedule(to, delay, caf::mailbox_element_ptr(new envelope<Message>(std::move(message))));
 }
 
-/// What every actor of Crema derives from.
+/// The base class of all Crema actors.
 class base_actor : public caf::event_based_actor {
  public:
   using caf::event_based_actor::enqueue;
@@ -83,7 +83,7 @@ class base_actor : public caf::event_based_actor {
   std::function<bool(caf::mailbox_element&)> dispatch_;
 };
 
-/// Afterwards the caller sees all that they did.
+/// After this returns, all writes of the actors are visible to the caller.
 void await_all_actors(const caf::actor_system& actors);
 
 }  // namespace crema::actors

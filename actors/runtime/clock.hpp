@@ -1,4 +1,4 @@
-// Time and randomness come in from here and nowhere else, so that a whole node can run in virtual time.
+// The actors' source of time and randomness. It is injected, so that a whole node can run in virtual time.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ class clock {
   virtual timestamp wall() const noexcept = 0;
   virtual std::int64_t steady_us() const noexcept = 0;  ///< only differences mean something
   std::int64_t steady_ms() const noexcept { return steady_us() / 1000; }
-  /// How far the wall clock has jumped since the start, all jumps added up: what is due at a time that was reckoned before has to move.
+  /// The sum of all wall clock jumps since startup, for adjusting due times that were computed earlier.
   virtual std::int64_t jumped_ms() const noexcept { return 0; }
 };
 
@@ -49,7 +49,7 @@ class random_source {
   std::atomic<std::uint64_t> state_;
 };
 
-/// The pause before another try: min · 2^(attempt − 1), at most max, then a random half of it taken off at the most.
+/// The delay before a retry: min · 2^(attempt − 1), capped at max, then reduced by a random jitter of up to half.
 inline std::chrono::milliseconds backoff(std::uint32_t attempt, std::chrono::milliseconds min, std::chrono::milliseconds max,
                                          std::uint64_t random) {
   const auto doubled = min.count() << std::min<std::uint32_t>(attempt - 1, 20);

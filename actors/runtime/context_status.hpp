@@ -1,4 +1,4 @@
-// What a context shows of itself, for health, metrics and operators. Thread-safe.
+// The status that a context publishes, for health, metrics and operators. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -33,38 +33,37 @@ struct circuit_opening {
   std::string last_error;  ///< of the calls that failed; empty: they were only slow
 };
 
-/// What a bulkhead shows of itself.
 struct bulkhead_status {
   std::atomic<circuit_state> state{circuit_state::closed};
   std::atomic<std::uint32_t> calls{0}, window_failed{0}, window_slow{0}, in_flight{0}, queued{0};
   std::atomic<std::uint64_t> passed{0}, refused{0}, timed_out{0}, failed{0};
-  synchronized<std::optional<circuit_opening>> opening;  ///< the last one; nothing: it was closed all the time
+  synchronized<std::optional<circuit_opening>> opening;  ///< the last opening; nullopt if the circuit never opened
 };
 
-/// What an external service shows of itself, besides its bulkhead.
+/// The status of an external service, in addition to its bulkhead's.
 struct service_status {
   std::atomic<bool> paused{false};  ///< after a restore: only calls that read are sent
   timestamp restored_at;            ///< of the last restore; set before any actor runs
-  /// Steady. Until then, requests that would make a call that fails fast are refused.
+  /// Until this time on the steady clock, requests that would make a fails_fast() call are rejected.
   std::atomic<std::int64_t> refuses_until_ms{0};
   std::atomic<std::uint64_t> untried_from{0};  ///< no call with this sequence or a later one was sent in this run
   synchronized<std::string> unauthorized;      ///< why the service refused the credentials in its last answer; empty: it did not
 };
 
-/// One context's live figures.
+/// One context's live counters.
 struct context_status {
   context_settings settings;  ///< set before any actor runs
   std::atomic<bool> running{false};
   std::atomic<bool> stopped{false};  ///< by an operator, perhaps before this run. A context that is neither is starting
   std::atomic<std::int64_t> active{0};
   std::vector<std::atomic<std::int64_t>> active_in;  ///< by partition
-  std::atomic<std::int64_t> mailbox{0};              ///< deliveries on their way or waiting
+  std::atomic<std::int64_t> mailbox{0};              ///< deliveries in flight or queued
   std::atomic<std::int64_t> outbox{0};               ///< durable messages whose consumption is not on disk yet
-  std::vector<std::atomic<std::int64_t>> leaving;    ///< … and of those that leave for this context elsewhere, by shard
+  std::vector<std::atomic<std::int64_t>> leaving;    ///< the same for messages to this context in other shards, by shard
   std::atomic<std::uint64_t> restarts{0};
   std::atomic<std::uint64_t> dead_letters{0};
-  std::atomic<std::uint64_t> failing_receivers{0};      ///< of calls: whose last try failed …
-  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< … and what waits until the receiver is tried again
+  std::atomic<std::uint64_t> failing_receivers{0};      ///< call receivers whose last attempt failed
+  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< calls queued for those receivers
   std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet
   std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
   storage::used_numbers recorded;                       ///< aggregates that have recorded something
@@ -76,7 +75,7 @@ struct context_status {
     while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
     return next_number(before, in);
   }
-  /// Messages that wait in one of its lanes, or in others that are full together with that one.
+  /// The message count of this lane, and of the lanes that share its limit.
   std::atomic<std::int64_t>& waiting_in(storage::lane where) noexcept {
     const auto shard = storage::leaves_for(where);
     return shard ? leaving[*shard] : outbox;

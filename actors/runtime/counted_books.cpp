@@ -65,7 +65,7 @@ void counted_books::stop() {
   state_ = state::stopped;
 }
 
-// Under mutex_. Before the journal was read, what waits is not what comes next.
+// Requires mutex_. Queued commits must wait until the journal has been read.
 void counted_books::catch_up() {
   std::vector<committed_batch_ptr> some;
   {

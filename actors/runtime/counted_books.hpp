@@ -1,7 +1,7 @@
-// What must agree by the system's declaration, as far as this node has counted it. Thread-safe.
+// This node's running sums for the system's books. Thread-safe.
 //
 // The journal's thread counts each commit while its records are still in the processor's cache. It never waits for a reader of the sums:
-// commits then gather here.
+// commits then queue up here.
 #pragma once
 
 #include <atomic>
@@ -20,19 +20,19 @@ namespace crema::actors {
 
 class counted_books {
  public:
-  /// Goes on from where an earlier run had written down, or from the first event.
+  /// Resumes from the stored checkpoint, or from the first event.
   counted_books(const system_declaration& system, std::size_t open_max, const storage::store& from);
 
-  /// Commits gather from now on; what was committed before has to be read from the journal.
+  /// Starts queuing commits. Earlier commits must be read from the journal.
   void gather();
-  /// Records as they were read, in log order. Those that were counted before are passed over.
+  /// Counts records read from the journal, in log order. Skips those already counted.
   void count(const std::vector<std::shared_ptr<const storage::journal_record>>& records);
-  /// Everything before gather() was read. From now on a difference is broken once it is as old as the limit: until then it may be one that
-  /// a saga of the earlier run settles.
+  /// Call it when all records before gather() are counted. The age limit for differences starts now, since sagas of the previous run may
+  /// still resolve them.
   void follow(timestamp now);
-  /// What was committed just now. True: it is the first since position() was asked for.
+  /// Adds a new commit. Returns true if it is the first since the last call of position().
   bool add(const committed_batch_ptr& batch);
-  /// Nobody calls add() any more.
+  /// add() must not be called after this.
   void stop();
 
   /// Sequence up to which (exclusive) everything is counted.
@@ -40,11 +40,11 @@ class counted_books {
   struct view {
     std::uint64_t position = 0;
     timestamp at;             ///< of the last event counted; 0: there is none
-    timestamp broken_before;  ///< a difference since then may be one that a saga settles
+    timestamp broken_before;  ///< a saga may still resolve a newer difference
     std::vector<book_sums::summary> books;
   };
   view look(timestamp now, std::chrono::seconds pending, std::size_t listed_max = 0);
-  /// To write down under storage::books_key().
+  /// The value to store under storage::books_key().
   std::string checkpoint();
 
  private:
@@ -54,7 +54,7 @@ class counted_books {
   void catch_up();
 
   const system_declaration& system_;
-  std::mutex mutex_;  // of the sums; taken before the other one
+  std::mutex mutex_;  // guards the sums; locked before the other mutex
   book_sums sums_;
   std::uint64_t position_ = 1;
   timestamp at_, began_;  // 0: not yet

@@ -1,5 +1,5 @@
-// A command on its way to an aggregate. It is never lost: a delivery that its receiver drops goes back to the receiver's supervisor, and an
-// ask that nobody answers is refused. The destructor sees to that, so any actor may be killed at any moment.
+// A command in transit to an aggregate. It is never lost: the destructor returns an unhandled delivery to the receiver's supervisor, or
+// rejects an unanswered ask. Any actor can therefore be killed at any time.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -17,10 +17,10 @@ namespace crema::actors {
 class message_dispatcher;
 
 enum class delivery_kind : std::uint8_t {
-  request,  ///< from the front door: answered through on_answer
+  request,  ///< from the system facade: answered through on_answer
   ask,      ///< from another aggregate's chain: answered to reply_to
   message,  ///< durable: consumed by the receiver's record
-  undo,     ///< durable: takes back a step that an asker did not confirm
+  undo,     ///< durable: reverts a step that an asker did not confirm
 };
 
 struct delivery {
@@ -35,17 +35,17 @@ struct delivery {
   bool acknowledged = false;                   ///< handled, refused or consumed
   std::uint8_t returns = 0;                    ///< how often it came back unhandled
   std::uint32_t attempts = 0;                  ///< how often its handler failed
-  std::uint64_t epoch = 0;                     ///< in which its partition took it on; 0: not yet
+  std::uint64_t epoch = 0;                     ///< the epoch in which its partition accepted it; 0: not yet
   storage::address to, from;
-  value payload;  ///< undo: empty where there is nothing but the hold to consume
+  value payload;  ///< empty for an undo that only consumes the hold
   std::uint64_t causation = 0;
   storage::address correlation;
   trace_context trace;
   bool compensating = false;
-  std::int64_t deadline_ms = 0;  ///< steady; 0: none
-  std::int64_t sent_us = 0;      ///< steady
-  std::uint64_t depends_on = 0;  ///< the last record that whatever is answered to it depends on: no answer leaves before that is durable
-  bool may_come_twice = false;   ///< it came over a link that repeats: its receiver looks whether it was here before
+  std::int64_t deadline_ms = 0;  ///< steady clock; 0: none
+  std::int64_t sent_us = 0;      ///< steady clock
+  std::uint64_t depends_on = 0;  ///< the response waits until this record is durable
+  bool may_come_twice = false;   ///< a fault may have duplicated it, so the receiver deduplicates
 
   // request
   bool creates = false;
@@ -53,10 +53,10 @@ struct delivery {
   as_read read_only;
   std::optional<idempotency_key> idempotency;
   answer_handler on_answer;
-  std::uint64_t replays = 0;  ///< the dead letter that its record takes away; 0: none
+  std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
   // ask
   std::uint64_t ask = 0;
-  std::uint64_t chain = 0;  ///< the same in all asks of one handling; 0: it is no ask
+  std::uint64_t chain = 0;  ///< shared by all asks of one step; 0 if it is not an ask
   caf::actor reply_to;
   value undo_command;
   // message, undo
@@ -65,16 +65,16 @@ struct delivery {
   bool is_named_timer = false;
 };
 using delivery_ptr = std::shared_ptr<delivery>;
-/// Of a command, for spans and logs. An undo may have none.
+/// The command's name, for spans and logs. An undo may have none.
 inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
-/// Deliveries, stored messages and records say in the same way which conversation they continue.
+/// Copies the members that identify the conversation, which deliveries, stored messages and records share.
 template <class To, class From>
 void copy_origin(To& to, const From& from) {
   to.causation = from.causation;
   to.correlation = from.correlation;
   to.trace = from.trace;
 }
-/// All that a delivery and a stored message have in common, but their place in the outbox.
+/// Copies the members that a delivery and a stored message share, except the outbox position.
 template <class To, class From>
 void copy_message(To& copy, const From& original) {
   copy.to = original.to;
@@ -84,14 +84,14 @@ void copy_message(To& copy, const From& original) {
   copy.is_external_fact = original.is_external_fact;
   copy_origin(copy, original);
 }
-/// Durable: whatever befalls its handler, it comes again until it is consumed. For any other delivery somebody awaits an answer.
+/// Whether the delivery is durable, and so is redelivered until consumed. Any other delivery has a waiting caller.
 inline bool must_arrive(const delivery& d) noexcept { return d.kind == delivery_kind::message || d.kind == delivery_kind::undo; }
-/// The rules' own "no" is an answer like another; these say that something is out of order.
+/// Distinguishes operational failures from business rejections.
 constexpr bool is_trouble(rejection_kind k) noexcept {
   return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;
 }
 
-/// The key as the table `idempotency` has it.
+/// The key as stored in the table `idempotency`.
 inline std::string_view stored_key(const idempotency_key& k) noexcept {
   return {reinterpret_cast<const char*>(k.key.data()), k.key.size()};
 }

@@ -9,7 +9,7 @@
 
 namespace crema::actors {
 
-/// Which actor takes the messages of each lane now. A stopped context has none.
+/// Maps each lane to its current actor. A stopped context has none.
 class directory {
  public:
   directory(std::size_t contexts, std::uint16_t partitions, shard_id shards)

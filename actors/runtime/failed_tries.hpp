@@ -11,14 +11,14 @@
 
 namespace crema::actors {
 
-/// Why durable messages and notifications were not consumed when they were tried last: for operators who ask what waits; nothing else
-/// depends on it. Undos are in pending_undos. One for each node; thread-safe.
+/// The last failure of each unconsumed durable message and notification. Used only for management reports. Undos are in pending_undos. One
+/// per node; thread-safe.
 class failed_tries {
  public:
   struct entry {
     std::uint32_t tries = 0;
     std::string last_error;
-    std::int64_t next_try_ms = 0;  ///< steady; 0: soon, or it is being tried
+    std::int64_t next_try_ms = 0;  ///< steady clock; 0: soon, or it is being tried
   };
 
   void add(const storage::outbox_ref& ref, const std::string& error, std::int64_t next_try_ms = 0) {
@@ -27,7 +27,7 @@ class failed_tries {
     e = {e.tries + 1, error, next_try_ms};
     any_ = true;
   }
-  /// It was consumed, or begins anew. At the price of a load where nothing fails.
+  /// Call it when the message is consumed or starts over. Costs one atomic load if nothing is failing.
   void forget(const storage::outbox_ref& ref) {
     if (!any_) return;
     const std::lock_guard lock(mutex_);

@@ -15,8 +15,8 @@ using scope = fault_target::scope;
 
 constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
 constexpr std::int64_t delay_ms_max = 10LL * 60 * 1000;
-constexpr std::int64_t reorder_wait_ms = 100;  // for one that overtakes
-constexpr std::size_t over_max = 100;          // kept in the list
+constexpr std::int64_t reorder_wait_ms = 100;  // how long a message waits to be overtaken
+constexpr std::size_t over_max = 100;          // ended faults kept in the list
 constexpr std::int64_t line_every_ms = 1000;
 
 struct rule {
@@ -99,7 +99,7 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
 
-// What the kind needs beside its target.
+// Checks the fields that the kind requires besides its target.
 std::optional<rejection> misfit(const fault_request& a) {
   const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
   const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::delay;
@@ -181,7 +181,7 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
                              "/responses or " + asked.target + "/calls.");
   if (auto why = misfit(asked)) return std::move(*why);
   if (asked.kind == fault_kind::reorder && asked.delay_max_ms == 0) asked.delay_min_ms = asked.delay_max_ms = reorder_wait_ms;
-  // A supervised actor that dies whenever it starts takes the node with it: that must be asked for.
+  // A supervised actor that crashes on every start stops the node, so that must be requested explicitly.
   if (asked.kind == fault_kind::crash && target->is == scope::child && asked.count == 0) asked.count = 1;
   if (asked.seed == 0) asked.seed = static_cast<std::int64_t>(random >> 40U) | 1;
   const auto id = fields.value("id", nlohmann::json());
@@ -287,7 +287,7 @@ void fault_board::recount(std::int64_t now_ms) {
   living_links_ = links;
 }
 
-// Counts a strike, then unlocks and tells the observer. Afterwards `e` may be gone.
+// Counts a firing, then unlocks and calls the observer. `e` may be invalid afterwards.
 void fault_board::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;
@@ -295,12 +295,12 @@ void fault_board::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mute
   if (worth_a_line) e.logged_ms = now_ms;
   const auto struck = e.of;
   const auto tell = tell_;
-  if (struck.over) recount(now_ms);  // may let go of `e`
+  if (struck.over) recount(now_ms);  // may destroy `e`
   lock.unlock();
   if (tell) tell(struck, worth_a_line);
 }
 
-// Each fault that fits throws its own dice, so that none changes where another strikes.
+// Each matching fault has its own random source, so that faults do not affect when others fire.
 bool fault_board::hits(entry& e) {
   constexpr double whole = 18446744073709551616.0;  // 2^64
   return e.of.asked.rate >= decimal{1} || static_cast<double>(e.chance.next()) < to_double(e.of.asked.rate) * whole;
@@ -362,7 +362,7 @@ std::optional<strike> fault_board::at_commit(std::int64_t now_ms) {
 bool fault_board::lasts(std::uint64_t id, std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(), [&](const auto& e) {
-    // One whose count is used up has begun as much as it may; what it began goes on for its time, or until it is removed.
+    // A fault whose count is used up no longer fires, but its effects last until it expires or is removed.
     return e->of.id == id && (e->of.ends_ms() == 0 || now_ms < e->of.ends_ms());
   });
 }

@@ -1,4 +1,4 @@
-// Injected faults: what one strikes, how, how often and for how long, and the board that decides when. docs/faults.md has examples.
+// Injected faults (target, kind, rate and duration), and the registry that decides when they fire. docs/faults.md has examples.
 #pragma once
 
 #include <atomic>
@@ -22,16 +22,16 @@ enum class fault_kind : std::uint8_t {
   crash,    ///< the actor ends in the middle of a message (aggregates), or is killed whenever it runs (supervised actors)
   throws,   ///< the handler throws: counts as an attempt of the message
   slow,     ///< the handler, or the commit, takes longer
-  hang,     ///< the handler does not come back while the fault lasts
-  drop,     ///< lost on its way: a durable message is sent again, an ask or a try of a call times out
-  delay,    ///< on its way for longer
-  repeat,   ///< comes twice
-  reorder,  ///< overtaken by the next on the same link
+  hang,     ///< the handler does not return while the fault lasts
+  drop,     ///< lost in transit: a durable message is resent; an ask or a call attempt times out
+  delay,    ///< delayed in transit
+  repeat,   ///< delivered twice
+  reorder,  ///< overtaken by the next message on the same route
   full,     ///< the mailbox refuses callers, or the disk is full
-  stall,    ///< the projector stands still while the fault lasts
+  stall,    ///< the projector pauses while the fault lasts
   fail,     ///< a commit fails
   torn,     ///< the process dies in the middle of a commit
-  jump,     ///< the wall clock is off by so much while the fault lasts
+  jump,     ///< the wall clock is offset while the fault lasts
   kill,     ///< the process is killed
   zombie    ///< liveness fails while everything runs
 };
@@ -41,14 +41,14 @@ constexpr auto texts(fault_kind) {
 }
 inline constexpr std::size_t fault_kind_count = literals_of<fault_kind>.size();
 inline std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
-/// A state of the node, true from the moment it is added.
+/// Whether the kind is a node state, which takes effect as soon as the fault is added.
 constexpr bool is_state(fault_kind k) noexcept { return k == fault_kind::jump || k == fault_kind::kill || k == fault_kind::zombie; }
 
 struct fault_target {
   enum class scope : std::uint8_t { aggregate, context, child, link, requests, responses, journal, node };
   scope is = scope::node;
-  std::uint16_t context = 0;  ///< link: the receiver
-  std::uint16_t from = 0;     ///< link: the sender
+  std::uint16_t context = 0;  ///< for a route: the receiver
+  std::uint16_t from = 0;     ///< for a route: the sender
   std::uint64_t id = 0;       ///< aggregate
   std::string child = {};     ///< "payment/partition-3", "payment/supervisor", "timers"
 };
@@ -56,7 +56,7 @@ struct fault_target {
 /// `journal`, `node`.
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions);
 
-/// What a caller may say of a fault. 0 and "" mean: not said.
+/// The fields of a request to add a fault. 0 and "" mean unspecified.
 struct fault_request {
   static constexpr std::string_view type_name = "fault";
   std::string target{};
@@ -72,7 +72,7 @@ struct fault_request {
 };
 
 struct fault {
-  std::uint64_t id = 0;  ///< given where it is in several shards; else allocated by the board: 1, 2, 3 …
+  std::uint64_t id = 0;  ///< preset for a fault in several shards; otherwise allocated by the registry: 1, 2, 3 …
   fault_request asked;
   fault_target target;
   std::int64_t added_ms = 0;
@@ -84,41 +84,41 @@ struct fault {
   bool lives(std::int64_t now_ms) const noexcept { return !over && (ends_ms() == 0 || now_ms < ends_ms()); }
 };
 
-/// Also checks one field against the others: what the kind strikes, and what it needs. `random` stands in for a seed that was not said.
+/// Also checks that the target and the other fields suit the kind. `random` is the default seed.
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random);
 nlohmann::json to_json(const fault& f);
 
-/// A fault has struck: what is to happen now.
+/// The effect of a fault that has fired.
 struct strike {
   std::uint64_t fault = 0;
   fault_kind kind = fault_kind::slow;
   std::int64_t delay_ms = 0;
 };
 
-/// A node's faults. The few places where one can strike ask the board; while no fault is on it, a question costs one atomic load. Time
-/// comes in with each question and chance from the fault's own seed, so that a run in virtual time repeats exactly. Thread-safe.
+/// The registry of a node's faults, which the injection points query. Without faults, a query costs one atomic load. Time is passed in and
+/// each fault has its own seed, so runs in virtual time are reproducible. Thread-safe.
 class fault_board {
  public:
-  /// Told of each strike, on the thread that asked; `worth_a_line` at most once a second and fault.
+  /// Called on the querying thread each time a fault fires. `worth_a_line` is true at most once per second and fault.
   using observer = std::function<void(const fault& f, bool worth_a_line)>;
   void on_strike(observer tell);
 
-  /// The fault's id. Kinds that are a state of the node (jump, zombie, kill) strike at once.
+  /// Returns the fault's id. Node states (jump, zombie, kill) fire immediately.
   std::uint64_t add(fault f, std::int64_t now_ms);
   bool remove(std::uint64_t id);
   std::size_t clear();
-  /// Oldest first, with those that are over until they are removed (the newest hundred).
+  /// Oldest first. Includes the newest hundred ended faults, until they are removed.
   std::vector<fault> all(std::int64_t now_ms);
 
-  /// When the next fault's time passes; nothing where none has an end.
+  /// When the next fault expires, or nullopt if none does.
   std::optional<std::int64_t> next_end_ms() const;
-  /// Lets go of what has ended by its time. Without it the answers are the same, but questions go on being asked.
+  /// Retires expired faults. This changes no query result, but restores the fast path.
   void expire(std::int64_t now_ms);
 
-  /// Whether any question is worth asking.
+  /// If false, no fault can fire.
   bool watching() const noexcept { return watched_.load(std::memory_order_relaxed) != 0; }
-  /// Whether deliveries between contexts take the detour: a link has a fault, or something on the detour must not be overtaken.
+  /// Whether deliveries between contexts take the detour: a route has a fault, or something on the detour must not be overtaken.
   bool watching_links() const noexcept { return links_.load(std::memory_order_acquire) != 0; }
   /// While it lives, deliveries take the detour.
   std::shared_ptr<void> keep_watching_links();
@@ -132,7 +132,7 @@ class fault_board {
   std::optional<strike> at_child(std::string_view path, std::int64_t now_ms);
   std::optional<strike> at_projector(std::uint16_t context, std::int64_t now_ms);
   std::optional<strike> at_commit(std::int64_t now_ms);
-  /// Whether what this fault began (a hanging handler, a stalled projector) goes on.
+  /// Whether the fault's effect (a hung handler, a stalled projector) continues.
   bool lasts(std::uint64_t id, std::int64_t now_ms);
   std::int64_t clock_is_off_by_ms(std::int64_t now_ms);
   bool zombie(std::int64_t now_ms);
@@ -143,7 +143,7 @@ class fault_board {
     random_source chance;
     std::optional<std::int64_t> logged_ms = {};
   };
-  using entries = std::vector<std::unique_ptr<entry>>;  // random_source does not move
+  using entries = std::vector<std::unique_ptr<entry>>;  // random_source is not movable
 
   template <class Match>
   std::optional<strike> ask(std::int64_t now_ms, Match strikes_here);
@@ -157,10 +157,10 @@ class fault_board {
   std::uint64_t last_id_ = 0;
   std::int32_t living_ = 0, living_links_ = 0;  // of entries_, as counted last
   observer tell_;
-  std::atomic<std::int32_t> watched_{0}, links_{0};  // living faults, and what is on the detour
+  std::atomic<std::int32_t> watched_{0}, links_{0};  // active faults, plus deliveries on the detour
 };
 
-/// The clock of a node on which faults are enabled: the wall clock jumps with the board, the steady one never does.
+/// The node's clock if fault injection is enabled. `jump` faults shift the wall clock, never the steady clock.
 class jumping_clock final : public clock {
  public:
   jumping_clock(const clock& real, fault_board& faults) : real_(real), faults_(faults) {}

@@ -12,7 +12,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::int64_t slewed_ms = 100;  // so much is let be: threads would write it by turns
+constexpr std::int64_t slewed_ms = 100;  // smaller drift is not stored, to avoid write contention
 
 }  // namespace
 

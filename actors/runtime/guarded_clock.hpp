@@ -9,10 +9,10 @@
 
 namespace crema::actors {
 
-/// The wall clock of a node, beside a machine whose clock may jump: as it boots before its time is set, or by a slip of its time server.
+/// A wall clock that is protected against jumps of the machine's clock, for example at boot or after a time server error.
 ///
-/// It follows what is set by a little. A jump it follows only once it has lasted; until then it goes on by the steady clock, so that one
-/// wrong reading dates nothing. Thread-safe; a reading costs two clocks and an atomic load.
+/// Small adjustments are followed immediately. A jump is followed only once it has persisted; until then, time advances by the steady
+/// clock, so one bad reading affects no timestamp. Thread-safe; a reading costs two clock reads and an atomic load.
 class guarded_clock final : public clock {
  public:
   /// A difference of more than `jump_min` is a jump, and is followed after `settle`.

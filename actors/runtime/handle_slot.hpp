@@ -6,15 +6,15 @@
 
 namespace crema::actors {
 
-/// One receiver, if there is one now. Any thread.
+/// Holds the handle of the current receiver, if any. Thread-safe.
 class handle_slot {
  public:
   caf::actor get() const {
     const std::lock_guard lock(mutex_);
     return receiver_;
   }
-  /// Takes only an actor that is younger than all that it has had. An actor registers itself when it first runs, and by then its
-  /// supervisor may have stopped or replaced it. An empty handle clears the slot.
+  /// Accepts only an actor that is newer than all previous ones. An actor registers itself when it first runs, and by then its supervisor
+  /// may have stopped or replaced it. An empty handle clears the slot.
   void set(caf::actor next) {
     const std::lock_guard lock(mutex_);
     if (next && next.id() <= youngest_) return;

@@ -10,11 +10,11 @@ namespace crema::actors {
 
 class message_dispatcher;
 
-/// A partner's step that waits for its asker's record. Confirmed, its messages become the asker's to send; destroyed without,
-/// it is undone.
+/// The asker's handle for a partner's pending step. Confirming it hands the step's messages to the asker. Destroying it unconfirmed undoes
+/// the step.
 class hold_ticket {
  public:
-  /// `step` was appended, and holds.
+  /// `step` is an appended record with a hold.
   hold_ticket(message_dispatcher& dispatcher, std::shared_ptr<const storage::journal_record> step)
       : dispatcher_(dispatcher), step_(std::move(step)) {}
   hold_ticket(const hold_ticket&) = delete;
@@ -23,7 +23,7 @@ class hold_ticket {
 
   storage::outbox_ref ref() const noexcept { return step_->hold_ref(); }
   const std::vector<storage::stored_message>& messages() const noexcept { return step_->held->messages; }
-  /// The asker's record is appended.
+  /// Call it once the asker's record is appended.
   void confirm();
 
  private:

@@ -1,10 +1,9 @@
-// The durable messages of one lane, in order: from disk after a start or an overflow, then from memory as they come. None is
-// lost, none is handed out twice, each sender's stay in their order.
+// The durable messages of one lane, in order: from disk after a start or an overflow, then from memory as they come. No message is lost or
+// duplicated, and each sender's order is preserved.
 //
-// Problem: while a lane reads what is outstanding on disk, new messages keep coming in memory, and some are on disk as well.
-// Solution: a barrier in the log. Everything with a sequence up to the barrier is read from disk and ignored when it comes in
-// memory; everything beyond waits in memory until the reading is done. If too much waits, it is let go and read behind a new
-// barrier. Owned by one actor.
+// While the lane is read from disk, new messages arrive in memory, and some of them are on disk too. A barrier in the log separates the two
+// sources. Messages up to the barrier are read from disk, and their in-memory copies are ignored. Later messages are stashed until the read
+// completes. If the stash overflows, it is dropped, and read after a new barrier. Owned by one actor.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +17,7 @@
 
 namespace crema::actors {
 
-/// The message in a value of the tables outbox and timers. Throws decode_error, also where it is a hold.
+/// Decodes a value of the outbox or timers table. Throws decode_error if it is malformed or a hold.
 storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types);
 /// Messages of a record count from 1.
 inline bool is_hold(const storage::outbox_ref& ref) noexcept { return ref.id.index == 0; }
@@ -32,7 +31,7 @@ class inbox {
   phase state() const noexcept { return phase_; }
 
   void open() noexcept { phase_ = phase::needs_barrier; }
-  /// Reads the lane from its beginning again; what the owner still has in hand it recognises itself.
+  /// Rereads the lane from the start. The owner must skip messages that it is still handling.
   void open_again() {
     read_up_to_.clear();
     open();
@@ -43,17 +42,17 @@ class inbox {
     phase_ = phase::reading;
   }
 
-  /// What to do with a message that came in memory: handle it, keep it until the reading is done, or let it go because it is (or
-  /// will be) read from disk.
+  /// What to do with a message that arrived in memory: handle it, stash it until the read completes, or drop it because it is read from
+  /// disk.
   enum class verdict : std::uint8_t { now, later, never };
   verdict judge(const storage::outbox_ref& ref) const noexcept {
     if (phase_ == phase::live) return ref.id.sequence > barrier_ ? verdict::now : verdict::never;
     if (phase_ == phase::closed || overflowed_) return verdict::never;
     return phase_ == phase::reading && ref.id.sequence <= barrier_ ? verdict::never : verdict::later;
   }
-  /// The owner let go of what it kept: it is read behind a new barrier.
+  /// The owner dropped its stash. Those messages are read after a new barrier.
   void overflow() noexcept { overflowed_ = true; }
-  /// After the reading: was this kept message read from disk meanwhile?
+  /// After the read: whether this stashed message was also read from disk.
   bool was_read(const storage::outbox_ref& ref) const noexcept { return ref.id.sequence <= barrier_; }
 
   struct left_step {

@@ -11,8 +11,8 @@ namespace crema::actors {
 
 namespace {
 
-// From so many steps on, a batch takes only half of what waits. All callers in one commit would leave the processor idle while it
-// lasts, and the disk idle after it, for as long as they come and go together.
+// From this many steps, a batch takes only half of the queue. If all callers shared one commit, they would stay in lockstep, leaving the
+// CPU idle during the commit and the disk idle after it.
 constexpr std::size_t undivided = 200;
 
 }  // namespace
@@ -98,7 +98,7 @@ void journal::stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-// Urgent steps are committed at once; what is deferrable waits for one of them, or for its time.
+// Urgent steps are committed immediately. Deferrable steps wait for an urgent one or for their time limit.
 void journal::work() {
   std::unique_lock lock(mutex_);
   for (;;) {

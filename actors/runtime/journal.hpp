@@ -1,9 +1,8 @@
-// The journal: gathers what the actors append, writes it in one transaction, then releases what waited for it.
+// The journal: batches the actors' appends, writes each batch in one transaction, then runs its callbacks.
 //
-// append() is called by actors (any thread): it gives the step its place in the one log order and queues it, so whatever the
-// caller sends afterwards is behind it. A thread of its own does the rest; in virtual time a test does it by hand, with pump().
-// A failed write stops the journal for good: nothing of the batch is released, `on_failure` is told, the node must restart.
-// A sync is never tried again.
+// Actors call append() from any thread. It assigns the step its log position and queues it, so the effects of later sends are ordered after
+// it. The journal's thread does the rest; in virtual time, a test calls pump(). A failed write stops the journal permanently: the batch's
+// callbacks do not run, `on_failure` is called, and the node must restart. A failed sync is never retried.
 #pragma once
 
 #include <atomic>
@@ -30,8 +29,8 @@
 
 namespace crema::actors {
 
-/// A lane's actors carry the epoch in which they were started. Any other epoch is refused, so that what is left of a
-/// stopped partition cannot write beside its successor.
+/// A lane's actors carry the epoch in which they were started. Any other epoch is refused, so that leftover actors of a stopped partition
+/// cannot write concurrently with its successor.
 struct fence {
   storage::lane where;
   std::uint64_t epoch = 0;
@@ -44,12 +43,11 @@ struct append_request {
   std::shared_ptr<storage::journal_record> record = {};  ///< may be null
   storage::commit_item derived = {};                     ///< rows, indexes and meta; record and body are filled in here
   std::vector<durable_callback> on_durable = {};         ///< run on the journal's thread once all of this is durable; must not block
-  std::uint64_t not_before = 0;                          ///< the record gets no lower sequence
-  bool deferrable = false;  ///< nobody waits for it: it may wait a little for a commit that somebody waits for; its callbacks run last
+  std::uint64_t not_before = 0;                          ///< the minimum sequence of the record
+  bool deferrable = false;  ///< no caller waits, so it may wait briefly for an urgent commit; its callbacks run last
 };
 
-/// What one commit made durable: the records in log order. `previous` is the sequence up to which (exclusive) the commits
-/// before reached, so a reader notices a gap.
+/// The records of one commit, in log order. `previous` is the end sequence (exclusive) of the earlier commits, so readers can detect a gap.
 struct committed_batch {
   std::uint64_t previous = 0, next = 0;
   std::vector<std::shared_ptr<const storage::journal_record>> records;
@@ -62,19 +60,18 @@ class journal {
           telemetry::metrics& metrics);
   ~journal();
 
-  /// The appended record with its sequence; null where it was refused (older epoch, or the journal has failed or stopped) and
-  /// nothing of it will happen. Without a record: an object with the sequence of the last record before it.
+  /// Returns the appended record with its sequence, or null if the append was refused (stale epoch, or a failed or stopped journal) and has
+  /// no effect. For a request without a record, the result carries the sequence of the preceding record.
   std::shared_ptr<const storage::journal_record> append(append_request request);
 
-  /// `message` comes to `receiver` once what `request` carries, and all that was appended before it, is durable. Null: it was refused, and
-  /// nothing comes.
+  /// Sends `message` to `receiver` once `request` and all earlier appends are durable. If refused, returns null and sends nothing.
   template <class Message>
   std::shared_ptr<const storage::journal_record> append_and_tell(append_request request, caf::event_based_actor* receiver,
                                                                  Message message) {
     request.on_durable.push_back([to = caf::actor_cast<caf::actor>(receiver), m = std::move(message)] { send_to(to, m); });
     return append(std::move(request));
   }
-  /// The same, with nothing but the message; under `guard`, for as long as that lane accepts it.
+  /// A barrier: like append_and_tell() with an empty request. If `guard` is set, its lane must still accept the epoch.
   template <class Message>
   void after_durable(caf::event_based_actor* receiver, Message message, std::optional<fence> guard = {}) {
     append_and_tell({.guard = guard}, receiver, std::move(message));
@@ -91,19 +88,19 @@ class journal {
   int add_listener(listener l);
   void remove_listener(int id);
 
-  /// Told once, on the journal's thread.
+  /// Called once, on the journal's thread.
   void on_failure(std::function<void(const std::string&)> f) { on_failure_ = std::move(f); }
 
-  /// Done before callers are answered where nothing has to be written; what it throws is a failed write. Set before the start, or never.
+  /// `confirm` runs before responses that need no write. If it throws, that counts as a failed write. Set it only before the start.
   void confirm_by(std::function<void()> confirm) { confirm_ = std::move(confirm); }
   bool confirms() const noexcept { return confirm_ != nullptr; }
 
   void start();
   /// Writes what is queued, then ends the thread. Later appends are refused.
   void stop();
-  /// Writes one batch. False: there was nothing.
+  /// Writes one batch. Returns false if the queue was empty.
   bool pump();
-  /// Lets go of what is queued: it never happened.
+  /// Discards the queued steps.
   void drop_queue();
 
  private:
@@ -129,14 +126,14 @@ class journal {
   alignas(64) std::mutex mutex_;
   std::condition_variable changed_;
   batch queue_;
-  bool sleeps_ = false;                                // the thread does
-  bool waits_ = false, urgent_ = false;                // steps for the next batch; one that is not deferrable, or many
-  std::chrono::steady_clock::time_point defer_until_;  // where none is urgent
+  bool sleeps_ = false;                                // the journal's thread is asleep
+  bool waits_ = false, urgent_ = false;                // steps are queued; one of them is urgent, or there are many
+  std::chrono::steady_clock::time_point defer_until_;  // applies while no step is urgent
   boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
   std::uint64_t next_sequence_;
   bool stopping_ = false;
   std::atomic<std::size_t> depth_{0};
-  alignas(64) std::atomic<std::uint64_t> durable_;  // read by all, and apart from what each append writes
+  alignas(64) std::atomic<std::uint64_t> durable_;  // read by all threads, so it shares no cache line with what appends write
   std::atomic<bool> failed_{false};
   std::function<void(const std::string&)> on_failure_;
   std::function<void()> confirm_;

@@ -17,7 +17,7 @@ struct locator {
   storage::lane lane_of(const storage::address& a) const noexcept {
     return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
   }
-  /// Where the receiver of a command lives that is found by its key, or by a number that is not the sender's.
+  /// The shard of a receiver that is addressed by key, or by a number other than the sender's.
   shard_id shard_of(const storage::address& to, const value& command) const {
     const auto& receiver = system.contexts[to.context];
     if (receiver.key_of == nullptr) return homes->of(to.context, to.id);

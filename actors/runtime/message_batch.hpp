@@ -8,20 +8,20 @@
 
 namespace crema::actors {
 
-/// For the aggregates of one context, in the order in which they were recorded. What is in one is durable.
+/// Durable messages for the aggregates of one context, in recording order.
 struct message_batch {
   shard_id from = 0, to = 0;
   stored_id context{};
-  storage::message_id last;  ///< the name of the last one
+  storage::message_id last;  ///< the id of the last message
   std::string messages;      ///< encode_message() of each
 };
 
-/// That shard has recorded them, and all before them. A message is in effect once, however often its batch is sent.
+/// Confirms that the receiving shard has recorded the batch and all earlier ones. Resending a batch has no further effect.
 struct batch_receipt {
-  shard_id from = 0, to = 0;  ///< as of the batch
+  shard_id from = 0, to = 0;  ///< copied from the batch
   stored_id context{};
   storage::message_id last;
-  std::uint64_t next_sequence = 0;  ///< there: they are before it. The sender notes them as sent behind it, so no cut lacks them
+  std::uint64_t next_sequence = 0;  ///< in the receiving shard; the sender consumes the messages after it, so no cut loses them
 };
 
 }  // namespace crema::actors

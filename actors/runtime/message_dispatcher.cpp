@@ -10,7 +10,7 @@ namespace crema::actors {
 
 namespace {
 
-// A delivery comes back once for each receiver that failed with it. More often than this means that none lives long enough.
+// A delivery returns once for each receiver that died with it. More returns than this mean that no receiver lives long enough.
 constexpr std::uint8_t returns_max = 8;
 
 // The contexts that the events of this one may send to, directly or through others.
@@ -64,7 +64,7 @@ message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& sh
     fed_by_.push_back(receivers_behind(shared.system, c.index, shared.settings.notification_service));
 }
 
-// What is under way is on disk, where it must arrive: the next start takes it up.
+// Durable messages in flight are on disk, so the next start delivers them.
 bool message_dispatcher::stopping() const noexcept { return shared_.closing || shared_.journal.failed(); }
 
 bool message_dispatcher::has_room(std::uint16_t context) const noexcept {
@@ -103,7 +103,7 @@ void message_dispatcher::count_compensation(const storage::outbox_ref& ref, cons
 const context_declaration* message_dispatcher::without_room(const storage::stored_message& m) const noexcept {
   const auto waiting = waiting_in(m.ref.where).load(std::memory_order_relaxed);
   if (waiting >= static_cast<std::int64_t>(shared_.settings.outbox_max)) return &shared_.system.contexts[m.to.context];
-  if (m.ref.where.partition >= storage::first_leaving_partition) return nullptr;  // a call, or another shard's matter
+  if (m.ref.where.partition >= storage::first_leaving_partition) return nullptr;  // a call, or a message to another shard
   for (const auto context : fed_by_[m.to.context])
     if (!has_room(context)) return &shared_.system.contexts[context];
   return nullptr;
@@ -136,9 +136,9 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
-// True: refused, or on the detour. Requests come from nowhere and an undo from the node itself: no link carries them.
+// Returns true if a fault rejected or detoured the delivery. Requests and undos travel on no route between contexts.
 bool message_dispatcher::struck_on_its_way(delivery_ptr& d) {
-  if (d->epoch != 0) return false;  // it had arrived, and comes back from its receiver
+  if (d->epoch != 0) return false;  // a redelivery: it had already arrived
   if (!must_arrive(*d)) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark_fault(command_name(d->payload), d->to, d->trace, hit->fault);
@@ -209,7 +209,7 @@ void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hol
   undone_steps_.add();
   ++shared_.contexts[step.subject.context].outbox;
   count_compensation(ref, step.subject, step.undo);
-  // Through the bulkhead, like the asks: what undoes an ask arrives before the same ask comes again.
+  // Undos pass through the bulkhead like asks, so an undo arrives before a retry of its ask.
   if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get()) return send_to(bulkhead, delivery_of(ref, step));
   deliver(delivery_of(ref, step));
 }
@@ -235,9 +235,9 @@ void message_dispatcher::refuse_when_durable(delivery& d, rejection why) {
   if (d.progress != completion::not_done)
     why = rejection::outcome_unknown("The node could not confirm its commit");
   else if (ends && confirms)
-    why = node_is_stopping();  // whatever the rules said, another node may know better
+    why = node_is_stopping();  // the rejection may be stale: another node may have newer state
   if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return d.on_answer({std::move(why), {}, false});
-  // Stands in for the delivery: where the journal lets go of it, it comes back and its caller is told that the node stops.
+  // A placeholder for the delivery. If the journal drops it, its destructor reports to the caller that the node is stopping.
   auto waiting = std::make_shared<delivery>(*this, delivery_kind::request);
   waiting->to = d.to;
   waiting->on_answer = std::move(d.on_answer);
@@ -260,7 +260,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
   auto again = std::make_shared<delivery>(std::move(d));
   again->acknowledged = false;
   if (stopping()) {
-    again->depends_on = 0;  // that it stops depends on no record
+    again->depends_on = 0;  // the shutdown error depends on no record
     if (shared_.closing) refuse(*again, node_is_stopping());
     again->acknowledged = true;
     return;
@@ -268,7 +268,7 @@ void message_dispatcher::deliver_again(delivery&& d) {
   if (++again->returns <= returns_max) return deliver(std::move(again));
   if (!must_arrive(*again)) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;
-  park(std::move(again));  // its lane takes it up again a little later
+  park(std::move(again));  // its lane retries it shortly
 }
 
 void message_dispatcher::park(delivery_ptr d) {

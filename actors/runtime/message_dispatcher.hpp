@@ -1,4 +1,4 @@
-// Brings the messages between the actors of one node to their receivers. One for each node; thread-safe.
+// Routes messages between the actors of a node. One per node; thread-safe.
 #pragma once
 
 #include <atomic>
@@ -36,7 +36,7 @@ struct ask_reply {
   std::uint64_t ask = 0;
   std::optional<rejection> refused = {};
   value answer = {};
-  std::uint64_t depends_on = 0;              ///< as a delivery's
+  std::uint64_t depends_on = 0;              ///< see delivery::depends_on
   std::shared_ptr<hold_ticket> ticket = {};  ///< null where the partner recorded nothing
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
@@ -47,12 +47,12 @@ struct more_leaves {};
 /// To the sweeper of a context: a sweep was recorded.
 struct more_sweeps {};
 
-/// For the fault keeper: a delivery by a link that has a fault. While `watch` lives, others take the detour as well.
+/// For the fault keeper: a delivery on a route that has a fault. While `watch` lives, others take the detour as well.
 struct detoured {
   delivery_ptr what;
   std::shared_ptr<void> watch;
 };
-/// To it: a fault was added or removed.
+/// To the fault keeper: a fault was added or removed.
 struct faults_changed {};
 
 struct message_dispatcher_dependencies {
@@ -75,21 +75,20 @@ struct message_dispatcher_dependencies {
 };
 
 /// Called by every actor and by the node. A delivery ends in exactly one way: refused, replied to or acknowledged. No answer leaves the
-/// node before the records that it depends on are durable: a request's answer waits here for them, a reply takes their place in the log
-/// along.
+/// node before the records that it depends on are durable: a request's answer waits here for them, a reply carries their log position.
 class message_dispatcher {
  public:
   explicit message_dispatcher(const message_dispatcher_dependencies& shared);
 
-  /// To the partition of its receiver, or refused where that is not running; by a detour where a link has a fault.
+  /// Delivers to the receiver's partition, or rejects if it is not running. Takes the detour if a route has a fault.
   void deliver(delivery_ptr d);
-  /// The same, past all faults.
+  /// Like deliver(), bypassing fault injection.
   void hand_over(delivery_ptr d);
-  /// A durable message whose record was appended: to the actor that handles it.
+  /// Sends a durable message, whose record was appended, to the actor that handles it.
   void dispatch(const storage::stored_message& m);
-  /// Takes back a step that will not be confirmed.
+  /// Reverts a step that will not be confirmed.
   void undo(const storage::outbox_ref& ref, const storage::hold& step);
-  /// The step stands.
+  /// Makes the step final.
   void confirm(const storage::outbox_ref& ref, const storage::hold& step) { shared_.holds.leave(step.subject, ref); }
   delivery_ptr delivery_of(const storage::stored_message& m);
   delivery_ptr delivery_of(const storage::outbox_ref& ref, const storage::hold& step);
@@ -97,23 +96,23 @@ class message_dispatcher {
   void refuse(delivery& d, rejection why);
   void reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket = {});
   void acknowledge(delivery& d) noexcept;
-  /// Nobody handled it: it comes again, or is refused (its destructor calls this).
+  /// Redelivers or rejects an unhandled delivery. Called by its destructor.
   void deliver_again(delivery&& d);
 
-  /// What waits for a lane that did not run, or whose receivers died too fast. It asks when it starts, and now and then.
+  /// Returns the deliveries parked because the lane was stopped or its receivers kept dying. Lanes call it at startup and periodically.
   std::vector<delivery_ptr> unpark(storage::lane where);
-  /// Its lane takes it up again a little later.
+  /// Holds the delivery until its lane calls unpark().
   void park(delivery_ptr d);
   named_timers& timer_names() noexcept { return timer_names_; }
 
-  /// The first context without room in its outbox (runtime.outboxMax) that `m`, or what may follow from it, would add to.
+  /// The first context with a full outbox (runtime.outboxMax) that `m` or its consequences would add to.
   const context_declaration* without_room(const storage::stored_message& m) const noexcept;
   /// Why a request may not make this call now, if the call fails fast.
   std::optional<rejection> refusal_of_call(const storage::stored_message& m) const;
   bool has_room(std::uint16_t context) const noexcept;
   /// Once, at the start: counts what an earlier run has left in the outbox and the timers.
   void count_stored();
-  /// These are on disk now: what they consumed waits no longer. The journal's.
+  /// Called by the journal after a commit. Subtracts the messages that the batch consumed.
   void count_consumed(const committed_batch& done) noexcept;
   /// The consumption of a compensating message is appended.
   void compensated(const storage::outbox_ref& ref);
@@ -128,7 +127,7 @@ class message_dispatcher {
   void count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command);
 
   const message_dispatcher_dependencies shared_;
-  std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: whose outboxes its events may add to, and theirs, and so on
+  std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: the outboxes that its events may add to, transitively
   std::atomic<std::int64_t> compensations_{0};
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};
   std::mutex parked_mutex_;

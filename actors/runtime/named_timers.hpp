@@ -1,8 +1,8 @@
-// Which timer has which name (docs/adr/0101). One for each node; thread-safe. It is built from the tables at the start.
+// Maps names to timers (docs/adr/0101). One per node; thread-safe. It is built from the tables at the start.
 //
-// Problem: an aggregate replaces or cancels a timer, but the record that makes this final may be its asker's, and the timer may have fired
-// meanwhile. Solution: every record that touches a named timer is appended here, under one lock. That record takes the old timer out of
-// whichever table has it, and the aggregate asks here before it handles one.
+// When an aggregate replaces or cancels a timer, the change may become final only with its asker's record, and the timer may fire
+// meanwhile. Every record that affects a named timer is therefore appended here, under one lock. That record removes the old timer from
+// whichever table holds it, and an aggregate checks here before it handles a timer.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -34,8 +34,8 @@ class named_timers {
   /// At the start: a named timer that waits in the timers or, having fired, in the outbox.
   void add_stored(const storage::stored_message& m);
 
-  /// Whether it sets, cancels or confirms a step that does. Such a record, and one that undoes such a step or consumes a named timer,
-  /// has to be appended here.
+  /// Whether the record sets or cancels a named timer, or confirms a step that does. Such a record, and one that undoes such a step or
+  /// consumes a named timer, has to be appended here.
   static bool are_in(const storage::journal_record& r) noexcept;
   /// As journal::append. The record loses its cancellations and the timers that later steps have replaced, and gets `cancelled`.
   std::shared_ptr<const storage::journal_record> append(append_request request);
@@ -47,7 +47,7 @@ class named_timers {
     wait,  ///< a step that replaces or cancels it is neither confirmed nor undone yet
     drop,  ///< it is cancelled, and has left the outbox
   };
-  /// Of a timer that has fired.
+  /// Decides how to handle a timer that has fired.
   verdict judge(const storage::outbox_ref& ref);
 
  private:
@@ -55,7 +55,7 @@ class named_timers {
   struct slot {
     std::vector<storage::cancelled_timer> timers;  // one at most, unless a restore has merged two aggregates
     std::uint32_t holds = 0;                       // pending steps that set or cancel it
-    std::uint64_t decided_by = 0;                  // sequence of the latest step that did so and stands
+    std::uint64_t decided_by = 0;                  // sequence of the latest final step that set or cancelled it
   };
 
   static name name_of(const storage::stored_message& m);

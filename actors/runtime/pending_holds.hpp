@@ -12,11 +12,11 @@
 
 namespace crema::actors {
 
-/// Steps that wait for their askers' records, and may yet be taken back: the aggregate and the asker of each.
+/// Tracks the steps that await their askers' records and may still be undone, with the aggregate and asker of each.
 ///
-/// Problem: an asker that gives up (its actor or its bulkhead failed) cannot undo a step that its partner is only about to take. Asked
-/// again, the partner would find it done, say so without recording anything, and then the undo would come. Solution: while a step waits,
-/// nobody is told that nothing had to be done. One for each node; thread-safe.
+/// An asker whose actor or bulkhead fails cannot undo a step that its partner has yet to record. On a retry, the partner would reply
+/// "already done" without recording anything, and the undo would arrive afterwards. An aggregate therefore never replies "already done"
+/// while it has a pending step. One per node; thread-safe.
 class pending_holds {
  public:
   /// An aggregate without its key. Number 0: not known.
@@ -36,13 +36,13 @@ class pending_holds {
     const std::lock_guard lock(s.mutex);
     s.askers[{{whose.context, whose.id}, ref}] = {{asker.context, asker.id}, chain};
   }
-  /// Confirmed, or undone.
+  /// Call it when the step is confirmed or undone.
   void leave(const storage::address& whose, const storage::outbox_ref& ref) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
     s.askers.erase({{whose.context, whose.id}, ref});
   }
-  /// The steps of `own_chain` do not count: what is told to that chain stands or falls with them.
+  /// Ignores the steps of `own_chain`, since a reply to that chain is confirmed or undone together with them.
   bool any(const storage::address& whose, std::uint64_t own_chain = 0) {
     auto& s = shard_of(whose);
     const std::lock_guard lock(s.mutex);
@@ -71,7 +71,7 @@ class pending_holds {
   };
   shard& shard_of(const storage::address& a) noexcept { return shards_[(a.id + a.context) % shards_.size()]; }
 
-  std::array<shard, 64> shards_;  // so that contexts and partitions rarely meet
+  std::array<shard, 64> shards_;  // striped to reduce lock contention
 };
 
 }  // namespace crema::actors

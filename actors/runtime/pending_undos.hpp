@@ -15,20 +15,20 @@
 
 namespace crema::actors {
 
-/// What takes the steps of failed chains back and has not come to its end: undos, and the messages that they cause.
+/// Tracks unfinished compensation: the undos of failed chains, and the messages that they cause.
 ///
-/// Problem: until such a delivery is consumed, something of a refused request stands. Solution: it is never given up. Tried in vain as
-/// often as any message, it waits aside, while its aggregate goes on, and is tried again with a growing back-off; here stands which these
-/// are. Entered when it is sent, left when the record that consumes it is appended. One for each node; thread-safe.
+/// Until such a delivery is consumed, part of a rejected request stays in effect, so it is never dead-lettered. After the usual number of
+/// attempts, it is set aside and retried with backoff, while its aggregate handles other messages. An entry exists from the send until the
+/// consuming record is appended. One per node; thread-safe.
 class pending_undos {
  public:
   struct entry {
     storage::outbox_ref ref;
     storage::address subject;
     std::string command;
-    std::uint32_t tries = 0;  ///< in vain, in this run of the node
+    std::uint32_t tries = 0;  ///< failed attempts in this run of the node
     std::string last_error = {};
-    std::int64_t next_try_ms = 0;  ///< steady; 0: it is on its way
+    std::int64_t next_try_ms = 0;  ///< steady clock; 0: in flight
   };
 
   void enter(entry e) {
@@ -43,7 +43,7 @@ class pending_undos {
     ++at->second.tries;
     at->second.last_error = error;
   }
-  /// From its first wait on it counts as stuck, also while it is tried.
+  /// An undo counts as stuck from its first backoff, including during retries.
   void waits_until(const storage::outbox_ref& ref, std::int64_t next_try_ms) {
     const std::lock_guard lock(mutex_);
     const auto at = entries_.find(ref);
@@ -68,7 +68,7 @@ class pending_undos {
     const auto at = entries_.find(ref);
     return at == entries_.end() ? std::nullopt : std::optional(at->second);
   }
-  /// Those whose last try failed, oldest first.
+  /// The undos whose last attempt failed, oldest first.
   std::vector<entry> failing(std::size_t limit) const {
     const std::lock_guard lock(mutex_);
     std::vector<entry> all;

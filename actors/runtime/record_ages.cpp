@@ -27,7 +27,7 @@ record_ages::record_ages(const clock& time, const storage::snapshot& now, std::c
     wire::reader in(*noted);
     const auto at_ms = static_cast<std::int64_t>(in.varint());
     while (!in.rest().empty()) places_.push_back({in.varint(), static_cast<std::int64_t>(in.varint())});
-    // The last run has gone on for a while after its last note. How long, only the wall clock knows, so little is believed.
+    // The previous run continued after its last sample. Only the untrusted wall clock says how long, so that time is capped.
     if (!places_.empty()) worked_before_ms_ = places_.back().worked_ms + std::clamp<std::int64_t>(time.wall().ms - at_ms, 0, spacing_ms_);
   }
   if (places_.empty()) places_.push_back({0, 0});  // nothing is known to be old

@@ -12,23 +12,22 @@
 
 namespace crema::actors {
 
-/// How old records are, counted in time that a node has worked on the journal, and not by the wall clock: one that is set wrong makes
-/// nothing old before its time.
+/// Measures the age of records in node running time instead of wall clock time, so that a wrong clock expires nothing early.
 ///
-/// Where the journal stood is noted now and then, with the time worked so far. A record is younger than the last note before it.
+/// The journal's position is sampled periodically, with the running time so far. A record is younger than the last sample before it.
 /// Thread-safe.
 class record_ages {
  public:
-  /// Goes on from what an earlier run has noted. `range`: ages up to this are told apart, to a hundredth of it.
+  /// Resumes from the stored samples. Ages up to `range` have a resolution of 1 % of it.
   record_ages(const clock& time, const storage::snapshot& now, std::chrono::milliseconds range);
 
-  /// Not less than the record's age. What is older than every note has the longest there is.
+  /// An upper bound of the record's age. A record older than every sample gets the maximum.
   std::chrono::milliseconds at_most(std::uint64_t sequence) const;
-  /// Whether what was recorded then is older than `range`: by the wall clock, and in time that nodes have worked, too.
+  /// Whether the record is older than `range`, both by the wall clock and in running time.
   bool has_expired(timestamp at, std::uint64_t sequence) const {
     return time_.wall().ms - at.ms > range_.count() && at_most(sequence) > range_;
   }
-  /// Notes where the journal stands, where that is due: what is to be stored under storage::record_ages_key().
+  /// Takes a sample if one is due, and returns the value to store under storage::record_ages_key().
   std::optional<std::string> note(std::uint64_t next_sequence);
 
  private:

@@ -11,15 +11,15 @@
 
 namespace crema::actors {
 
-/// Dates the records of a node. Thread-safe.
+/// Assigns timestamps to a node's records. Thread-safe.
 class record_clock {
  public:
   /// `last`: of the journal's last record.
   record_clock(const clock& time, std::chrono::milliseconds jump_min, timestamp last)
       : time_(time), jump_min_(jump_min), last_ms_(last.ms) {}
 
-  /// The time, for what is recorded. It does not run back by the little by which a clock is set, or by which two nodes' clocks differ. A
-  /// record that is later by more was dated by a clock that was wrong, and is followed by none.
+  /// The timestamp for a new record. It does not go back for small clock adjustments or skew between nodes. If the last record is further
+  /// ahead than that, its clock was wrong, and its time is ignored.
   timestamp now() noexcept {
     const auto wall = time_.wall().ms;
     auto last = last_ms_.load(std::memory_order_relaxed);

@@ -1,6 +1,6 @@
 // The committed aggregates of the contexts that are reference data, in memory: deciders read them without a message (ADR 105).
 //
-// A commit that changes this shard's rows drops the cache before its answer leaves. The rows of other shards are copies, which
+// A commit that changes this shard's rows drops the cache before its response is sent. The rows of other shards are copies, which
 // actors/messaging/reference_copier keeps current (ADR 105). Requests for that actor wait here, so they outlast its restart.
 //
 // Thread-safe.
@@ -24,7 +24,7 @@ namespace crema::actors {
 
 class reference_data {
  public:
-  /// Longer than an election, and than a leader without a majority keeps its term.
+  /// Longer than an election, and than the time for which a leader without a majority keeps its term.
   static constexpr milliseconds sync_time_limit{2000};
 
   enum class sync_goal : std::uint8_t {
@@ -38,7 +38,7 @@ class reference_data {
   };
   struct sync_request {
     sync_goal goal = sync_goal::catch_up;
-    std::int64_t deadline_ms = 0;  ///< steady
+    std::int64_t deadline_ms = 0;  ///< steady clock
     std::function<void(const sync_result&)> done;
   };
   struct wake_copier {};
@@ -60,7 +60,7 @@ class reference_data {
   void set_caught_up() noexcept { has_caught_up_ = true; }
   static bool has_rows(const storage::snapshot& now, const context_declaration& c);
 
-  /// What one decision looks up. Throws what the store throws.
+  /// The lookups of one decision. Propagates the store's exceptions.
   class reading final : public lookups {
    public:
     /// `synced`: set when the decision is made again.
@@ -70,9 +70,9 @@ class reference_data {
     timestamp local_time(timestamp t, const std::string& zone) override { return all_.settings_.local_time_in(t, zone); }
     std::string random_token() override { return all_.settings_.random_token(); }
 
-    /// Set: the decision does not count, and has to be made again after sync().
+    /// If set, the decision must be discarded, and repeated after sync().
     std::optional<sync_goal> needs() const noexcept { return needs_; }
-    /// Set: the decision does not count, because it depends on a shard that does not answer.
+    /// If set, the decision must be discarded, because it depends on an unavailable shard.
     const std::optional<rejection>& failure() const noexcept { return failure_; }
 
    private:

@@ -14,12 +14,12 @@
 
 namespace crema::actors {
 
-/// A step of a trace that has ended. Times are steady.
+/// A completed span. Times are from the steady clock.
 struct ended_span {
   std::string_view kind, what;
-  std::uint16_t context = 0;  ///< where …
-  std::uint64_t id = 0;       ///< … and which aggregate
-  trace_context own;          ///< a span id of all zero: it has no children, and gets one
+  std::uint16_t context = 0;
+  std::uint64_t id = 0;  ///< the aggregate's number
+  trace_context own;     ///< a span without children may leave its id zero; one is then generated
   std::array<std::uint8_t, 8> parent{};
   std::int64_t began_us = 0;
   std::int64_t ended_us = 0;  ///< 0: now
@@ -32,16 +32,16 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
   return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
 }
 
-/// Hands the actors' spans to the node's ring of recent ones. Thread-safe.
+/// Records the actors' spans in the node's ring buffer. Thread-safe.
 class span_recorder {
  public:
   span_recorder(const system_declaration& system, const clock& time, telemetry::trace_ring& traces, random_source& random,
                 shard_place place)
       : system_(system), time_(time), traces_(traces), random_(random), place_(place) {}
 
-  /// Where the ring wants it.
+  /// Records the span if the ring retains such spans.
   void record(const ended_span& ended);
-  /// An injected fault struck a delivery to `to` that carries `what`, in the span `at`. Always kept.
+  /// Records in span `at` that a fault fired on the delivery of `what` to `to`. Always retained.
   void mark_fault(std::string_view what, const storage::address& to, const trace_context& at, std::uint64_t fault);
 
  private:

@@ -1,11 +1,10 @@
-// How the node's actors share its threads: in turns, and where no other waits, a worker goes on with the actor that it has just
-// woken (docs/adr/0027).
+// The actor scheduling policy: one shared FIFO queue. While it is empty, a worker continues with the actor that it just woke
+// (docs/adr/0027).
 //
-// Problem: one message leads to the next, aggregate by aggregate. To wake another thread for each step takes longer than the step. But
-// where many such chains are under way, to follow one to its end means to run all of the node's code for each. Solution: the first
-// actor that a running actor wakes waits in a place of the worker's own, all others and all from outside in one queue. While that is
-// empty, the worker goes on with its own; else its own goes to the queue's end. So chains that began together go on side by side, each
-// step of all of them while its code and what it reads is in the processor's cache.
+// Messages form chains from aggregate to aggregate, and waking another thread takes longer than a step. But under load, running each chain
+// to its end cycles through all of the node's code. So the first actor that a running actor wakes goes into a worker-local slot, and all
+// others into the shared queue. If the queue is empty, the worker runs its local actor; otherwise it appends that actor to the queue.
+// Chains that start together thus advance together, while each step's code and data are in the CPU cache.
 //
 // A policy of CAF's scheduler: the methods are called by its coordinator and workers.
 #pragma once
@@ -15,8 +14,8 @@
 #include <caf/policy/unprofiled.hpp>
 #include <caf/resumable.hpp>
 
-// Before each turn of an actor, CAF's worker tells CAF's log whose turn it is, for which it asks an actor's dynamic type: a fifteenth of
-// all that a worker does. That log is compiled out of Debian's CAF, and out of what is compiled here. Before worker.hpp is read.
+// Before running an actor, CAF's worker passes its id to CAF's logger, with a dynamic cast that costs a fifteenth of the worker's time.
+// That logger is compiled out, both in Debian's CAF and here. This must precede the include of worker.hpp.
 #undef CAF_PUSH_AID_FROM_PTR
 #define CAF_PUSH_AID_FROM_PTR(actor) static_cast<void>(0)
 
@@ -37,10 +36,10 @@ class taking_turns : public caf::policy::unprofiled {
  public:
   struct worker_data {
     explicit worker_data(caf::scheduler::abstract_coordinator*) {}
-    worker_data(const worker_data&) {}  // CAF makes each worker's from a first one that nothing has happened to
+    worker_data(const worker_data&) {}  // CAF copies each worker's data from an unused prototype
     worker_data& operator=(const worker_data&) = delete;
     caf::resumable* next = nullptr;
-    // Its own: with one for all, a thread that calls a worker would wait until those called before have woken.
+    // One per worker. With a shared one, a notifying thread would wait for previously notified workers to wake.
     std::condition_variable wakes;
     bool called = false;
   };
@@ -48,10 +47,10 @@ class taking_turns : public caf::policy::unprofiled {
     explicit coordinator_data(caf::scheduler::abstract_coordinator*) {}
     std::mutex mutex;
     std::deque<caf::resumable*> queue;
-    std::vector<worker_data*> sleepers;  // not called yet; the last to fall asleep is called first
+    std::vector<worker_data*> sleepers;  // workers not yet notified, in LIFO order
   };
 
-  // CAF comes here with all that is sent without a sender, also by an actor.
+  // CAF calls this for every message without a sender, even from an actor.
   template <class Coordinator>
   void central_enqueue(Coordinator* self, caf::resumable* job) {
     if (running_for == &d(self) && running->next == nullptr)
@@ -82,7 +81,7 @@ class taking_turns : public caf::policy::unprofiled {
   }
   template <class Worker>
   void resume_job_later(Worker* self, caf::resumable* job) {
-    // The actor that it has woken does not wait for its next hundred messages.
+    // The woken actor must not wait for this actor's next hundred messages.
     if (auto* const woken = std::exchange(d(self).next, nullptr)) share(d(self->parent()), woken);
     share(d(self->parent()), job);
   }
@@ -112,7 +111,7 @@ class taking_turns : public caf::policy::unprofiled {
   }
   template <class Coordinator, class Use>
   void foreach_central_resumable(Coordinator* self, Use use) {
-    // Not under the lock: what an actor leaves undone at its end may wake another one.
+    // Not under the lock: a terminating actor's unhandled messages may wake another actor.
     auto& all = d(self);
     const auto take = [&all] {
       const std::lock_guard lock(all.mutex);
@@ -137,8 +136,8 @@ class batch_threads final : public caf::thread_hook {
   void thread_terminates() override {}
 };
 
-/// An actor system with so many workers that share their work so. After 100 messages at one go an actor takes its turn in the queue:
-/// an actor that it has woken does not wait for it to run dry.
+/// Configures an actor system with this policy. An actor yields after 100 messages, so an actor that it woke does not wait for its mailbox
+/// to drain.
 inline void share_in_turns(caf::actor_system_config& config, std::size_t workers) {
   config.load<scheduler>();
   config.add_thread_hook<batch_threads>();

@@ -34,8 +34,8 @@ class context_supervisor : public supervisor {
   context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, bool running)
       : supervisor(cfg, shared, context.name + "/"), context_(context), running_(running) {}
 
-  // one_for_one: each partition writes under its own fence and wakes from disk, the bulkhead answers its callers as it ends, projector and
-  // call dispatcher read on from where they had come. None holds anything that another would have to forget with it.
+  // one_for_one, because the children share no state. Each partition has its own fence and reloads from disk, the bulkhead answers its
+  // callers when it terminates, and the projector and call dispatcher resume from their stored positions.
   caf::behavior make_behavior() override {
     supervise(children_of_context());
     if (parts_.front().is == role::bulkhead) start(0);
@@ -95,7 +95,7 @@ class context_supervisor : public supervisor {
     return all;
   }
 
-  // What is left of it can write no more; what is under way comes back and is refused or waits on disk.
+  // The child's leftover actors can no longer write. Deliveries in flight return, and are rejected or wait on disk.
   void fence_off(std::size_t i) {
     unregister(i);
     if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch({context_.index, parts_[i].partition}, shared_.random.next());
@@ -133,7 +133,7 @@ class context_supervisor : public supervisor {
   bool may_start(std::size_t i) const override { return parts_[i].is == role::bulkhead || (running_ && !is_stopping()); }
   void count_failure(std::size_t) override { ++shared_.contexts[context_.index].restarts; }
 
-  // A view that throws is the view's matter: tried poison_attempts times for each event, and never the end of its context.
+  // An exception in a view never terminates its context. Each event is attempted poison_attempts times.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
     return parts_[i].is == role::projector && reason == caf::sec::runtime_error;
   }
@@ -142,7 +142,7 @@ class context_supervisor : public supervisor {
     switched_.push_back(r.done);
     if (r.running == running_ && !is_stopping()) return finish_switch();
     running_ = r.running;
-    if (is_stopping()) return;  // its children are on their way out already
+    if (is_stopping()) return;  // its children are already terminating
     if (running_)
       start_context();
     else

@@ -10,7 +10,8 @@
 
 namespace crema::actors {
 
-/// To the root, which hands it on: start or stop a context. `done` is called when it takes messages, or when nothing of it runs any more.
+/// Starts or stops a context. Sent to the root, which forwards it. `done` is called when the context accepts messages, or has fully
+/// stopped.
 struct context_switch {
   std::uint16_t context = 0;
   bool running = false;

@@ -22,16 +22,16 @@ namespace crema::actors {
 
 namespace {
 
-// The root of the tree: one supervisor a context, the timers, the housekeeper and, where they are needed, the bookkeeper, the builder,
-// the schedules, the fault keeper, the arrivals from other shards and the reference copier. What exceeds its intensity ends the node, which
-// then recovers from what is on disk.
+// The root of the tree: one supervisor per context, the timers, the housekeeper and, where they are needed, the bookkeeper, the builder,
+// the schedules, the fault keeper, the arrivals from other shards and the reference copier. Exceeding its restart intensity stops the node,
+// which then recovers from disk.
 class root_supervisor : public supervisor {
  public:
   root_supervisor(caf::actor_config& cfg, services& shared, std::function<void(const std::string&)> give_up)
       : supervisor(cfg, shared, ""), give_up_(std::move(give_up)) {}
 
-  // one_for_one: contexts share no memory, and what they owe each other waits in the outbox, so that one's failure is no reason to end
-  // another. All of them are permanent: none has an end of its own.
+  // one_for_one: contexts share no memory, and their messages wait in the outbox, so one context's failure need not restart another. All
+  // children are permanent.
   caf::behavior make_behavior() override {
     std::vector<child> all;
     for (const auto& c : shared_.system.contexts) all.push_back({c.name});

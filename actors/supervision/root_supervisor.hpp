@@ -9,7 +9,7 @@
 
 namespace crema::actors {
 
-/// `give_up` is told why the node cannot go on.
+/// `give_up` receives the reason why the node cannot continue.
 caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::function<void(const std::string&)> give_up);
 
 }  // namespace crema::actors

@@ -1,4 +1,4 @@
-// Owns the parts that the actors of a node share. One for each node, alive until all actors are gone; thread-safe.
+// Owns the parts that the actors of a node share. One per node, alive until all actors are gone; thread-safe.
 //
 // Only the node, its reports and the supervisors see all of it. A supervisor gives each child the parts that the child's header names.
 #pragma once
@@ -53,7 +53,7 @@ struct services {
   telemetry::trace_ring& traces;
   fault_board& faults;
   alignas(64) random_source random;
-  read_elsewhere read;  ///< set before any actor runs, as the next four
+  read_elsewhere read;  ///< set before any actor runs, like the next four
   std::shared_ptr<notification_sink> sink;
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
@@ -74,12 +74,12 @@ struct services {
   scrub_status scrub;
   counted_books books;
   std::atomic<bool> closing{false};
-  // What is written with each order has a cache line to itself.
+  // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
-  alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests of the front door
+  alignas(64) std::atomic<std::int64_t> in_flight{0};  ///< requests through the system facade
   alignas(64) telemetry::counter rejected_messages;
 
-  // Last: a delivery that dies with them still counts above.
+  // Declared last: deliveries destroyed with these members still update the counters above.
   message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts, holds, undos,
                                  failed, closing, directory}};
   actors::directory directory;

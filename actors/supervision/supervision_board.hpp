@@ -9,7 +9,8 @@
 
 namespace crema::actors {
 
-/// The supervision tree as it stands, by path ("payment/partition-3"). Changes when an actor starts, fails or stops: rarely.
+/// A registry of the current supervision tree, by path ("payment/partition-3"). Changes when an actor starts, fails or stops, which is
+/// rare.
 class supervision_board {
  public:
   struct entry {
@@ -26,7 +27,7 @@ class supervision_board {
     const std::lock_guard lock(mutex_);
     return entries_;
   }
-  /// When the children of one supervisor failed lately. `path` is that of its children: "" of the root, "payment/" of a context.
+  /// Publishes the recent failure times of a supervisor's children. `path` is their prefix: "" for the root, "payment/" for a context.
   void show_failures(const std::string& path, std::vector<std::int64_t> at_ms) {
     const std::lock_guard lock(mutex_);
     failures_[path] = std::move(at_ms);

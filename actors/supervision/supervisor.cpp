@@ -23,7 +23,7 @@ void supervisor::supervise(std::vector<child> children) {
   set_down_handler([this](caf::down_msg& m) { on_down(m); });
 }
 
-// Nobody is left to await them: they are killed, in reverse order of their start.
+// No supervisor is left to await the children, so they are killed in reverse start order.
 void supervisor::on_exit() {
   for (auto i = children_.size(); i-- > 0;) {
     unregister(i);

@@ -1,4 +1,4 @@
-// The base of root_supervisor and context_supervisor. Supervisors own no business data: losing one loses nothing.
+// The base of root_supervisor and context_supervisor. Supervisors own no business data, so restarts lose none.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@
 
 namespace crema::actors {
 
-/// What all supervisors do: they start their children in order, restart one that failed after a back-off, end them in reverse order, show
-/// them on the board, and let a failure go up when there were too many. In OTP's words: one_for_one, with permanent children.
+/// Starts its children in order, restarts a failed child after a backoff, and stops them in reverse order. Publishes their status, and
+/// escalates after too many failures. In OTP terms: one_for_one, with permanent children.
 class supervisor : public base_actor {
  public:
-  /// `path`: of its children on the board: "" of the root, "payment/" of a context.
+  /// `path` is the children's prefix in the registry: "" for the root, "payment/" for a context.
   supervisor(caf::actor_config& cfg, services& shared, std::string path);
 
   void on_exit() override;
@@ -23,7 +23,7 @@ class supervisor : public base_actor {
  protected:
   struct child {
     std::string name;
-    handle_slot* slot = nullptr;  ///< where others find it while it runs; null: it has no place in the directory
+    handle_slot* slot = nullptr;  ///< its entry in the directory, or null if it has none
     caf::actor handle = {};
     std::uint64_t restarts = 0;
     std::string last_failure = {};
@@ -32,7 +32,7 @@ class supervisor : public base_actor {
 
   /// Once, before the first start.
   void supervise(std::vector<child> children);
-  /// As handle(), with the handlers that every supervisor has behind its own.
+  /// Like handle(), with the common supervisor handlers after `own`.
   template <class... Handler>
   caf::behavior supervising(Handler... own) {
     return handle(
@@ -44,27 +44,27 @@ class supervisor : public base_actor {
           for (std::size_t i = 0; i < children_.size(); ++i) strike(i);
         });
   }
-  /// Where it is not running.
+  /// Starts the child unless it is running.
   void start(std::size_t i);
-  /// Asks it to end; all_stopped() is called when the last of those has.
+  /// Asks the child to stop. all_stopped() is called when the last such child has terminated.
   void stop(std::size_t i);
-  /// It is about to be ended, or has ended: nobody sends to it any more.
+  /// Removes a stopping or terminated child from the directory, so that it gets no more messages.
   void unregister(std::size_t i);
   bool is_stopping() const noexcept { return stopping_ > 0; }
   const std::vector<child>& children() const noexcept { return children_; }
-  /// An injected crash kills the child that it names: now, and again whenever it runs, as often as it may.
+  /// Applies an injected crash: kills the child now and after each restart, up to the fault's count.
   void strike(std::size_t i);
 
   virtual caf::actor spawn_child(std::size_t i) = 0;
-  /// When the back-off of a failed one is over.
+  /// Called when a failed child's backoff ends.
   virtual bool may_start(std::size_t) const { return true; }
-  /// A failure that is nobody else's matter: the child is restarted, however often, and it counts for nobody's intensity.
+  /// An isolated failure always restarts the child, and does not count toward any restart intensity.
   virtual bool is_isolated(std::size_t, const caf::error&) const { return false; }
   virtual void count_failure(std::size_t) {}
   virtual void all_stopped() {}
-  /// There were too many failures, the last of them of this child.
+  /// Called when this child's failure exceeds the restart intensity.
   virtual void escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }
-  /// Under which name an injected crash finds it.
+  /// The child's name as a fault target.
   virtual std::string fault_target(std::size_t i) const { return path_ + children_[i].name; }
 
   services& shared_;

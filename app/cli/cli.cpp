@@ -227,7 +227,7 @@ class command_line {
            (near.empty() ? "see " + path + " --help" : "did you mean " + std::string(near));
   }
 
-  // "$VARIABLE" that is not set: what was meant to be narrowed by it would be done to everything.
+  // An unset "$VARIABLE" gives an empty option, which would make the command apply to everything.
   std::optional<std::string> empty_option() const {
     for (const auto* command = &app_; command != nullptr;) {
       for (const auto* o : command->get_options())
@@ -246,7 +246,7 @@ class command_line {
     return sub;
   }
 
-  // One that speaks to a running node.
+  // Adds a command that talks to a running node.
   CLI::App& add_remote(CLI::App& to, const char* name, const char* help, const std::function<int()>& what) {
     return *remote_commands_.emplace_back(&add_command(to, name, help, what));
   }
@@ -387,7 +387,7 @@ class command_line {
         "  curl --cacert certificates/authority.pem https://localhost:8080/");
   }
 
-  // What a token or a key says of its owner.
+  // Adds the options for the claims of a token or key.
   void take_identity(CLI::App& c) {
     c.add_option("--role", args_.roles, "A role: customer, barista, manager, operator …")->required()->allow_extra_args(false);
     c.add_option("--claim", args_.claims, "A claim that identifies the principal's own rows, by field name")

@@ -29,8 +29,8 @@ struct verify_options {
   config::values settings;  ///< data.directory is what to verify
   bool rebuild_views = false;
   bool json = false;
-  bool repair = false;  ///< says what a damaged log would lose, and nothing else …
-  bool yes = false;     ///< … and cuts it there
+  bool repair = false;  ///< only reports what repairing a damaged log would lose
+  bool yes = false;     ///< with `repair`: truncates the log
 };
 
 struct restore_options {
@@ -40,8 +40,8 @@ struct restore_options {
   std::optional<std::uint64_t> to_sequence;  ///< the last event to keep; at most one of these two is set
   std::optional<timestamp> to_time;
   bool dry_run = false;             ///< says what would be restored, and writes nothing
-  std::vector<std::string> forget;  ///< whom: "phoneNumber=01012345678", "customer/1"
-  std::uint32_t shards = 0;         ///< in how many the data are to be; 0: as before
+  std::vector<std::string> forget;  ///< subjects: "phoneNumber=01012345678", "customer/1"
+  std::uint32_t shards = 0;         ///< the new shard count; 0: unchanged
   bool replay = false;              ///< also where the backup could be copied
 };
 
@@ -58,12 +58,12 @@ struct key_options {
   std::vector<std::string> roles;
   std::vector<std::pair<std::string, std::string>> claims;
   std::string certificate;  ///< the name in it; empty: the machine gets a key
-  std::int64_t days = 0;    ///< 0: it counts for ever
+  std::int64_t days = 0;    ///< 0: never expires
 };
 
 struct actions {
   std::vector<std::string> systems;  ///< their names; the first is the default
-  /// Every setting of a node that serves it; "": of one that serves all.
+  /// All settings of a node that serves `system`; "" means all systems.
   std::function<config::registry(const std::string& system)> settings;
   std::function<int(const serve_options&)> serve;  ///< each returns the exit code
   std::function<int(const verify_options&)> verify;
@@ -73,7 +73,7 @@ struct actions {
   std::function<int(const key_options&)> make_key;
   std::function<int(const std::filesystem::path& file, const std::string& noted)> verify_audit;  ///< `noted`: an earlier digest, or empty
   std::function<int(const config::values& settings, bool yes)> recover;                          ///< without `yes` it says what it would do
-  std::string inherited_address;  ///< where a node listens, whatever http.listen says, as its parent opened the socket; empty: it did not
+  std::string inherited_address;  ///< of the socket that the parent opened, which overrides http.listen; empty: none
   std::string version;            ///< what `version` prints
   std::vector<program_command> own_commands;
 };

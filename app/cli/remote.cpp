@@ -73,7 +73,7 @@ class event_printer {
  private:
   void line(std::string_view text) {
     auto event = json_or_discarded(text);
-    if (!event.is_object()) return;  // a blank line is a sign of life
+    if (!event.is_object()) return;  // a blank line is a heartbeat
     if (const auto at = event.find("offset"); at != event.end() && at->is_number_unsigned()) next_ = at->get<std::uint64_t>() + 1;
     if (node_.prints_json) {
       node_.out << text << '\n';

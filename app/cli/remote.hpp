@@ -1,5 +1,5 @@
-// The command line's client of a running node: HTTP, one request at a time, waited for. Below it are the commands that do more than send
-// one request and print a table or a sentence, by the file that they are in. Each returns the process's exit code.
+// The CLI's synchronous HTTP client for a running node. Also declares, by source file, the commands that need more than one request and a
+// simple printout. Each returns the exit code.
 #pragma once
 
 #include <chrono>
@@ -29,7 +29,7 @@ struct usage_error : std::runtime_error {
 struct command_failed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
-/// Nobody answers there, or not in time.
+/// The node is unreachable, or timed out.
 struct unreachable : command_failed {
   using command_failed::command_failed;
 };
@@ -37,10 +37,10 @@ struct unreachable : command_failed {
 /// A function that sends a request throws unreachable; all but send() also throw command_failed for a refusal.
 class remote {
  public:
-  /// `url`: "http://host:port" or https://, also with a path that everything is below. Throws usage_error for another.
+  /// `url`: "http://host:port" or https://, with an optional base path. Throws usage_error otherwise.
   remote(std::string url, std::string token, std::ostream& to, bool as_json);
 
-  /// `target`: "/actuator/contexts", already encoded. `time_limit`: for the whole exchange; 0: none once the connection stands.
+  /// `target`: "/actuator/contexts", already encoded. `time_limit`: for the whole exchange; 0: none once connected.
   outbound::request request(const char* method, const std::string& target, std::string body = {},
                             std::chrono::seconds time_limit = std::chrono::seconds(30)) const;
   /// `on_piece` takes the body of a success piece by piece, as it comes; what it throws passes through.
@@ -53,7 +53,7 @@ class remote {
   /// Throws command_failed if the last answer lacked the part of a shard.
   void require_all_shards() const;
 
-  /// Prints a document: as it is for programs, else by `for_people`. Then as require_all_shards().
+  /// Prints a document as JSON, or through `for_people`. Then calls require_all_shards().
   int print(const nlohmann::json& document, const std::function<void(const nlohmann::json&)>& for_people) const;
   /// Prints the array at `target`, or the one at its `key`, as print_table does.
   int list(const std::string& target, const char* key, const std::vector<std::string>& columns, std::string_view nothing) const;
@@ -71,11 +71,11 @@ class remote {
 
 /// A part of a path or a query, percent-encoded.
 std::string encoded(std::string_view s);
-/// `target`, asked of one shard only. None: as it is.
+/// Restricts `target` to one shard, if one is given.
 std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard);
 
 struct event_options {
-  std::string from;  ///< an offset, alone or behind its history; empty: the first
+  std::string from;  ///< an offset, optionally after its history id; empty: the first
   bool follow = false;
   std::string type, context;
   std::optional<std::uint64_t> id;
@@ -97,20 +97,20 @@ int add_fault(const remote& node, const fault_options& o, std::optional<std::uin
 /// Waits until the node can be stopped, and reports to `progress` what it waits for. `timeout`: "10m". Throws command_failed.
 int drain_node(const remote& node, const std::string& name, const std::string& timeout, std::ostream& progress);
 
-/// 0: it is ready; `live`: only whether it is alive.
+/// Returns 0 if the node is ready or, with `live`, alive.
 int show_health(const remote& node, bool live);
-/// The supervision tree; with `all` also each of many children that have nothing to tell.
+/// Prints the supervision tree. `all` also lists large groups of children with nothing to report.
 int show_supervisors(const remote& node, bool all);
-/// What is open, of one context or ("") of all: pending steps, and durable messages that nobody has consumed.
+/// Prints the pending steps and unconsumed durable messages of one context, or of all ("").
 int show_holds(const remote& node, const std::string& context);
 int show_outbox(const remote& node, const std::string& context);
 /// The external services and their calls that have no result yet, of one service or ("") of all.
 int show_calls(const remote& node, const std::string& service);
-/// What must agree. 1: a book is broken.
+/// Prints the books. Returns 1 if one is broken.
 int show_books(const remote& node);
-/// The nodes that serve the system together, with their roles and links.
+/// Prints the cluster's nodes, with their roles and peer connections.
 int show_cluster(const remote& node);
-/// Anew each second, until somebody ends it.
+/// Refreshes every second until interrupted.
 int watch_cluster(const remote& node, std::ostream& err);
 
 /// `what`: "order/11" or a trace id, with "hotel/" before it where several systems are served.

@@ -1,4 +1,4 @@
-// What a running node says of itself, in words for people: health, supervisors, what waits, books, and the cluster.
+// Formats a running node's reports for the terminal: health, supervisors, pending work, books and the cluster.
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
@@ -275,7 +275,7 @@ std::string gib_of(std::uint64_t bytes) {
   return text.str();
 }
 
-// What the asked node has heard of each: nothing of one that is silent.
+// A member as the queried node sees it. A silent member has no details.
 json row_of(const json& member, const std::string& asked) {
   json row{{"node", text_at(member, "node")},
            {"role", role_of(member)},

@@ -1,4 +1,4 @@
-// Printing for people: how wide standard output is, tables, and text from a node that cannot drive the terminal.
+// Terminal output: its width, tables, and escaping of text from a node so that it cannot control the terminal.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +17,11 @@ struct terminal {
 };
 
 terminal terminal_of_stdout();
-/// Where standard output is a terminal.
+/// Does nothing unless standard output is a terminal.
 void clear_terminal();
 
-// A stream whose readers see what acts on a terminal instead of suffering it: whatever is written to it has control and
-// bidirectional characters written out (base/text/text.hpp) before it leaves. JSON stays JSON: what is written out is its own escape.
-// While it lives it stands in place of the stream's buffer. One thread at a time.
+// Escapes control and bidirectional characters in everything written to a stream (base/text/text.hpp). The escapes are those of JSON, so
+// JSON stays valid. Replaces the stream's buffer for its lifetime. Not thread-safe.
 class visible_output : private std::streambuf {
  public:
   explicit visible_output(std::ostream& stream);
@@ -46,7 +45,7 @@ class visible_output : private std::streambuf {
 void print_table(std::ostream& out, const nlohmann::json& rows, const std::vector<std::string>& first, std::string_view nothing);
 
 inline constexpr std::size_t short_text = 80, long_text = 400;  ///< columns
-/// Text from a node, on one line and with what could drive the terminal written out; cut after `columns_max`.
+/// Text from a node on one line, with control characters escaped, truncated after `columns_max`.
 std::string one_line(std::string_view s, std::size_t columns_max = short_text);
 /// Cuts UTF-8 between characters.
 std::string first_characters(std::string_view text, std::size_t count);

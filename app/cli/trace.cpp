@@ -38,7 +38,7 @@ std::string joined(const json& j, const char* key) {
 
 std::string whole(double n) { return std::to_string(static_cast<std::int64_t>(n)); }
 
-// What came to it: "make_drink", "asked", "undo unbook"; empty for a request.
+// The step's cause: "make_drink", "asked", "undo unbook"; empty for a request.
 std::string cause_words(const json& step) {
   const auto cause = text_in(step, "cause"), message = text_in(step, "message");
   if (cause == "request") return "";
@@ -212,7 +212,7 @@ class diagram {
     return text;
   }
 
-  // Partners first: they record before their asker does.
+  // Partners first: they record before their caller does.
   bool what_happened(const json& step, const std::string& who) {
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") == "ask") ask(s, who);
@@ -297,7 +297,7 @@ aggregate_name parse_name(const std::string& text) {
   return n;
 }
 
-// The context's name or its collection's is good.
+// Accepts the name of a context or of its collection.
 std::string collection_of(const json& info, const std::string& context) {
   std::vector<std::string_view> known;
   if (const auto& all = member_at(info, "collections"); all.is_object())

@@ -1,4 +1,4 @@
-// What a node needs of the issuer of its tokens (OpenID Connect): a connection, and its keys.
+// Network access to the token issuer (OpenID Connect): sign-in requests and public keys.
 #pragma once
 
 #include <chrono>
@@ -13,34 +13,33 @@
 
 namespace crema::commands {
 
-// The way to the issuer of tokens for people who sign in there by a browser: the network behind http's port (http/access/issuer.hpp).
+// Implements the issuer port (http/access/issuer.hpp) over the network, for browser sign-in.
 class issuer_connection {
  public:
-  /// Throws std::invalid_argument for a URL that cannot be believed.
+  /// Throws std::invalid_argument for an untrustworthy URL.
   explicit issuer_connection(const std::string& issuer);
 
-  /// Does not outlive this.
+  /// The result must not outlive this object.
   http::issuer_link link();
 
  private:
-  std::shared_ptr<const outbound::trust> trusted_;  // null: only a server on this machine is believed
-  outbound::client client_;                         // of its own: a thousand tries to sign in keep no notification from being sent
+  std::shared_ptr<const outbound::trust> trusted_;  // null: only a server on this machine is trusted
+  outbound::client client_;                         // separate, so that a flood of sign-ins cannot block notifications
 };
 
-// The public keys of the issuer of tokens, fetched from security.keysUrl into a file, again and again. While it is away, the last ones
-// stay.
+// Periodically fetches the issuer's public keys from security.keysUrl into a file. Keeps the last keys while the issuer is down.
 class issuer_keys {
  public:
-  /// Fetches them once. Throws std::invalid_argument for a URL that cannot be believed, std::runtime_error where there are none, and there
-  /// were none before.
+  /// Fetches the keys once. Throws std::invalid_argument for an untrustworthy URL, and std::runtime_error if the fetch fails and there are
+  /// no earlier keys.
   issuer_keys(std::string url, std::filesystem::path file);
 
   const std::filesystem::path& file() const noexcept { return file_; }
-  /// Fetches them every so often on a thread of its own, which lives as long as what is returned. `on_change`: they are others now.
+  /// Refreshes the keys on the returned thread. Calls `on_change` when they have changed.
   [[nodiscard]] std::jthread keep_fresh(std::chrono::seconds every, std::function<void()> on_change) const;
 
  private:
-  /// Why there are no new ones; empty: they are in the file. `changed`: and they are others.
+  /// Returns an error message, or "" if the keys are in the file. Sets `changed` if they differ from before.
   std::string fetch(bool& changed) const;
 
   const std::string url_;

@@ -131,7 +131,7 @@ void begin_history_in(storage::store& data, const system_declaration& system) {
   std::cerr << "The events have a new history, as offsets and numbers may be reused.\n";
 }
 
-// False: the log is damaged, and stays so. Nothing is lost before it was said what.
+// Returns false if the log remains damaged. Always reports the loss before it discards anything.
 bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, const system_declaration& system, bool yes) {
   options.state.read_only = !yes;
   auto state = storage::open_state_store(directory, options);
@@ -150,7 +150,7 @@ bool repair_log(const std::filesystem::path& directory, storage::node_store_opti
   return true;
 }
 
-// What is only read may be on a medium that cannot be written. A directory that is not there is a typing mistake, not a new store.
+// Read-only verification must work on read-only media. A missing directory is a typing mistake, not a new store.
 int verify_shard(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
   const auto& directory = all.directories()[shard];
   const auto say = [&](const storage::verify_report& report) {

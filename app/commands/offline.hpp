@@ -1,5 +1,5 @@
-// What needs no running node: `crema verify` and `restore`, which work on a data directory, and `crema certs`, `token`, `key`,
-// `audit verify` and `cluster recover`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
+// Offline commands: `crema verify` and `restore`, which work on a data directory, and `crema certs`, `token`, `key`, `audit verify` and
+// `cluster recover`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
 #pragma once
 
 #include "app/cli/cli.hpp"

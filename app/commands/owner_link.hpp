@@ -1,4 +1,4 @@
-// How the first manager gets in where security.devices is set: by a one-time link that the node prints when it starts.
+// With security.devices, the first manager signs in by a one-time link that the node prints at startup.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace crema::commands {
 
-/// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device.
-/// The link goes to standard output only, never to a log file. The door outlives the thread.
+/// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device. The
+/// link goes to standard output only, never to a log file. `door` must outlive the thread.
 std::jthread start_printing_owner_link(front_door& door, std::string base_url, bool always);
 
 }  // namespace crema::commands

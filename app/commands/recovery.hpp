@@ -1,4 +1,4 @@
-// `crema cluster recover`: what becomes of the data of a cluster's last node.
+// `crema cluster recover`: recovers a cluster from the data of its last node.
 #pragma once
 
 #include <filesystem>

@@ -50,14 +50,14 @@ std::shared_ptr<storage::fault_plan> disk_faults_of(const config::node_settings&
   return plan;
 }
 
-// Nothing may be answered any more, and what is in memory is ahead of the disk: end here, recover at the next start.
+// Memory is ahead of the disk, so no more requests may be served. Exit now, and recover at the next start.
 [[noreturn]] void end_process(const std::string& system, const std::string& why) {
   std::cerr << program_name() << ": the node of '" << system << "' stops: " << why << '\n';
   telemetry::stop_logging();
   std::_Exit(cli::failed);
 }
 
-// What was flushed and learnt beside the node's work is told to the log.
+// Logs the results of background flushes and of loading the filter.
 storage::node_store_options store_options_of(const config::node_settings& s, const std::string& system, bool must_exist) {
   auto o = s.store;
   o.state.must_exist = must_exist;
@@ -80,8 +80,8 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   return o;
 }
 
-// A node that joins no other one would begin a lost shard anew, empty. All directories are made before any data, so one that is missing
-// beside data was lost.
+// A node that joins no others would recreate a lost shard as empty. All shard directories are created before any data, so one that is
+// missing next to existing data was lost.
 void require_all_shards(const std::filesystem::path& directory, const cluster::node_settings& c) {
   const auto is_own = [&c](const std::string& address) { return address == c.links.listen || address == c.links.advertise; };
   std::string missing;
@@ -149,7 +149,7 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
   return r;
 }
 
-// With the permissions that its operator has given in place of its own.
+// Replaces the declared permissions by the operator's, if any.
 system_declaration system_of(const config::values& v, system_declaration system, const std::string& scope) {
   system.formats = config::formats_of(system, v.get_text("shop.country"));
   const auto& file = v.get_text("security.permissionsFile");
@@ -212,7 +212,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& scope, b
                                storage::declaration_digest(s.system), start_actors, make_copy});
 }
 
-// What is in doubt is checked before it is served.
+// Verifies suspect data before they are served.
 void check_before_serving(served_system& s, const process::signals& signals) {
   if (!s.store) return;
   if (const auto doubt = s.store->doubt(); !doubt.empty())

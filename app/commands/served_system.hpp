@@ -1,7 +1,7 @@
-// The systems that a process serves, each with its store, its metrics and spans, and what runs it.
+// The systems that a process serves, each with its store, metrics, spans and deployment.
 //
-// A system is alone at the root, or beside the others with a scope ("hotel"), which is its prefix, its directory below data.directory, its
-// label in metrics and what its contexts' settings begin with.
+// A system is served alone at the root, or with others under a system prefix ("hotel"). The prefix is also its directory under
+// data.directory, its metrics label, and the start of its contexts' setting names.
 #pragma once
 
 #include <algorithm>
@@ -31,7 +31,7 @@ namespace crema::commands {
 struct shared_parts {
   const actors::clock& time;
   telemetry::metrics& metrics;
-  std::shared_ptr<outbound::client> client;  ///< for what is posted; absent where nothing is
+  std::shared_ptr<outbound::client> client;  ///< for outbound requests; null if none are configured
 };
 
 struct served_system {
@@ -52,8 +52,8 @@ struct served_system {
 };
 
 struct served_systems {
-  /// `system`: empty for all. Takes their directories, and checks what is in doubt, which may take long and is ended by a signal.
-  /// Throws storage::storage_error.
+  /// `system`: empty for all. Locks their directories and verifies suspect data, which may take long; a signal aborts it. Throws
+  /// storage::storage_error.
   served_systems(const system_catalog& catalog, const std::string& system, const config::values& v, const shared_parts& shared,
                  const process::signals& signals);
 
@@ -61,7 +61,7 @@ struct served_systems {
   bool ready() const {
     return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().ready(); });
   }
-  /// Otherwise the process has to be restarted.
+  /// If false, the process must be restarted.
   bool live() const {
     return std::ranges::all_of(all, [](const auto& s) { return s.runs->door().live(); });
   }

@@ -24,7 +24,7 @@ namespace crema::outbound {
 
 struct trust {
   std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store{X509_STORE_new(), X509_STORE_free};
-  std::string mark;  // another text for each trust of this process, in the form of a path at which nothing is
+  std::string mark;  // a nonexistent path that is unique to this trust store
   bool has_system_file = false;
 };
 
@@ -33,7 +33,7 @@ std::shared_ptr<const trust> read_trust(const std::string& setting, const std::s
   auto made = std::make_shared<trust>();
   auto* const store = made->store.get();
   made->mark = "/nonexistent/crema-trust-" + std::to_string(++count);
-  X509_STORE_set_default_paths(store);  // a machine without any has nobody to trust but those of the file
+  X509_STORE_set_default_paths(store);  // on a machine without system CAs, only the CAs of the file are trusted
   made->has_system_file = sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0;  // its directory is read when it is needed
   ERR_clear_error();
   if (ca_file.empty() || X509_STORE_load_locations(store, ca_file.c_str(), nullptr) == 1) return made;

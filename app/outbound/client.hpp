@@ -1,9 +1,9 @@
-// HTTP exchanges with somebody's server, and e-mails, by libcurl: one that the caller waits for, or many at a time. Start here.
+// An HTTP and SMTP client on libcurl, synchronous or asynchronous. Start here.
 //
-// HTTP/1.1; proxies as the usual environment variables say (http_proxy, https_proxy, all_proxy, no_proxy); TLS 1.2 or newer, where the
-// certificate is made out to the host and comes from a CA of request::trusted. A redirect is followed where it keeps the method (307,
-// 308), redirects_max times at the most, not from https:// to http://, and to another server without request::secret_headers.
-// A connection is used again only by a request with the same trust.
+// Uses HTTP/1.1 and the usual proxy variables (http_proxy, https_proxy, all_proxy, no_proxy). TLS needs version 1.2 or newer, and a
+// certificate for the host from a CA of request::trusted. Follows up to redirects_max redirects that keep the method (307, 308), but never
+// from https:// to http://. A redirect to another server drops request::secret_headers. Only requests with the same trust share a
+// connection.
 //
 // If a connection that was used before ends without an answer, libcurl sends the request again, also a POST. So only what is safe to
 // repeat gets such a connection: a GET or a request with an Idempotency-Key, unless request::is_repeatable says otherwise.
@@ -23,22 +23,21 @@
 
 namespace crema::outbound {
 
-/// Whom an https:// server may have its certificate from: the system's CAs, from OpenSSL's usual places (SSL_CERT_FILE and SSL_CERT_DIR
-/// name others), and those of a file. It does not change: any thread may connect with it.
+/// A trust store for https:// servers: the system's CAs from OpenSSL's default locations (or SSL_CERT_FILE and SSL_CERT_DIR), plus those of
+/// a file. Immutable and thread-safe.
 struct trust;
 /// `ca_file` holds one or more certificates in PEM; empty: the system's only. Throws std::invalid_argument with one sentence, which begins
 /// with `setting`, where it cannot be read or holds none.
 std::shared_ptr<const trust> read_trust(const std::string& setting, const std::string& ca_file);
 
-/// The trust of a setting, whose files may change while the process runs. A request that has the former one keeps it. Any thread.
+/// A setting's trust store, which can be reloaded at run time. Requests in flight keep the old one. Thread-safe.
 class reloadable_trust {
  public:
   reloadable_trust(const std::string& setting, const std::string& ca_file)
       : setting_(setting), ca_file_(ca_file), present_(read_trust(setting, ca_file)) {}
 
   std::shared_ptr<const trust> present() const;
-  /// Reads the files again. Throws as read_trust does, also where the file of the system's CAs was there and is no more; the present trust
-  /// then stays.
+  /// Reloads the files. Throws as read_trust does, also if the system's CA file has disappeared, and then keeps the current trust store.
   void reload();
 
   bool is_of(const std::string& setting, const std::string& ca_file) const { return setting_ == setting && ca_file_ == ca_file; }
@@ -56,7 +55,7 @@ inline constexpr std::size_t header_bytes_max = 256U << 10U;  ///< of an answer
 
 struct smtp_envelope {
   std::string from, to;
-  std::string user, password;  ///< empty: nobody signs in
+  std::string user, password;  ///< empty: no authentication
   bool needs_tls = true;
 };
 
@@ -67,12 +66,12 @@ struct request {
   std::vector<std::string> secret_headers{};  ///< for this server only
   std::string body{};
   std::string content_type = "application/json";  ///< empty: `headers` have it, or there is none
-  std::shared_ptr<const trust> trusted{};         ///< null: nobody, so no https:// server is believed
+  std::shared_ptr<const trust> trusted{};         ///< null: no https:// server is trusted
   milliseconds connect_limit{5000};
   milliseconds time_limit{5000};            ///< for the whole exchange, from looking up the name; 0: none once it is connected
   std::size_t body_bytes_max = 64U << 10U;  ///< of the answer; beyond it the exchange ends
   bool past_proxies = false;                ///< goes straight to its server, whatever the environment says
-  std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< told of each header field of what it answers
+  std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< called for each response header
   std::optional<smtp_envelope> mail{};  ///< set: the body is an e-mail, and the answer's status the last reply of SMTP
   bool is_counted = true;               ///< against client::exchanges_max; false where the sender has a limit of its own
   std::optional<bool> is_repeatable{};  ///< whether it may be sent twice; nothing: as its method and headers say
@@ -83,12 +82,12 @@ struct request {
 
 struct answer {
   unsigned status = 0;       ///< 0: there was none
-  std::string trouble{};     ///< why there was none, or why its body is not whole, in a few words
-  std::string_view error{};  ///< the same in one word of a few: "timeout"; empty: no trouble
+  std::string trouble{};     ///< why the response is missing or incomplete
+  std::string_view error{};  ///< the same as a short code: "timeout"; empty: no error
   bool connected = false;
   bool sent = false;                          ///< the server may have got the request, and carried it out
   std::optional<milliseconds> retry_after{};  ///< as the server wishes, in seconds or as a date
-  std::string body{};                         ///< where nobody takes it piece by piece
+  std::string body{};                         ///< unless it is streamed to a callback
   std::vector<http_header> headers{};
 };
 
@@ -101,28 +100,28 @@ answer send_and_wait(request r, piece_taker on_piece = nullptr);
 void check_url(const std::string& setting, const std::string& url, const std::string& scheme = "http");
 bool is_loopback(const std::string& url);
 
-/// Many exchanges under way at the same time, on one thread: for all that a node posts. Connections are kept and used again. It keeps the
-/// trusts of all its users, so that they are read again together.
+/// Runs a node's outbound requests concurrently on one thread, and reuses connections. Holds the trust stores of all its users, so that
+/// they are reloaded together.
 class client {
  public:
-  static constexpr std::size_t exchanges_max = 4096;  ///< at a time; one more is answered at once
+  static constexpr std::size_t exchanges_max = 4096;  ///< concurrent; further ones fail at once
   using answer_taker = std::function<void(answer)>;
 
   client();
-  /// What is under way ends without an answer; what was to be called later is not. Never on the client's own thread.
+  /// Fails the requests in flight, and cancels delayed calls. Must not run on the client's thread.
   ~client();
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
   /// Any thread. `done` is called once, by the client's thread, its destructor, or (beyond the limit) here. It must not throw or block.
   void send(request r, answer_taker done);
-  /// Any thread. On the client's thread, not before `delay` is over; not at all where the client goes first.
+  /// Runs `what` on the client's thread after `delay`, unless the client is destroyed first. Thread-safe.
   void call_after(milliseconds delay, std::function<void()> what);
 
   /// For the https:// requests of a setting; one for each setting and file. Any thread. Throws as read_trust does.
   std::shared_ptr<const reloadable_trust> trust_of(const std::string& setting, const std::string& ca_file);
-  /// Reads the files of every trust again. Requests sent from now on go over connections made under what was read; those under way keep
-  /// what they had. One sentence for each trust that stays as it was, because its file cannot be used. Any thread.
+  /// Reloads every trust store. New requests use connections made with the new stores; requests in flight are unaffected. Returns one error
+  /// message for each store that stays unchanged because its file is unusable. Thread-safe.
   std::vector<std::string> reload_trusts();
 
  private:

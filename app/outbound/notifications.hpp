@@ -1,7 +1,7 @@
-// The ways in which notifications reach people: a webhook, or e-mail.
+// Notification sinks: webhook and e-mail.
 //
-// Made by app/commands/served_system.cpp, called by call dispatchers (any thread); the client carries them out on its own. A TLS handshake
-// that fails, say because the receiver's certificate is not trusted, is a failed try like any other.
+// Created by app/commands/served_system.cpp, and called by call dispatchers on any thread; the client sends on its own thread. A failed TLS
+// handshake, such as for an untrusted certificate, is an ordinary failed attempt.
 #pragma once
 
 #include <chrono>
@@ -17,8 +17,8 @@
 
 namespace crema::outbound {
 
-/// Shows a receiver that a POST is from this node, and new: https://www.standardwebhooks.com
-/// Signs with each of its keys, so that a receiver can change from one to the other. Any thread.
+/// Signs webhooks, so that receivers can verify their origin and age: https://www.standardwebhooks.com
+/// Signs with every key, to allow key rotation. Thread-safe.
 class webhook_signer {
  public:
   /// `keys`: "whsec_" and Base64, several with commas between; empty: nothing is signed. Throws std::invalid_argument.
@@ -31,11 +31,11 @@ class webhook_signer {
   std::vector<std::string> keys_;
 };
 
-/// Notifications as POSTs to somebody's HTTP server: JSON (docs/settings.md) with `Idempotency-Key: <id>`, `traceparent` and
-/// `tracestate`, and signed where there is a key.
+/// Notifications as POSTs to an HTTP server: JSON (docs/settings.md) with `Idempotency-Key: <id>`, `traceparent` and `tracestate`, and
+/// signed where there is a key.
 ///
-/// An answer 2xx means delivered. 408, 425, 429, 5xx, a redirect that is not followed, and no answer mean "not now": it is tried again
-/// under the same id, after the time that Retry-After names where it does. Any other 4xx is final. The answer's body means nothing.
+/// A 2xx response means delivered. After 408, 425, 429, 5xx, an unfollowed redirect or no response, the notification is retried with the
+/// same id, honouring Retry-After. Any other 4xx is final. The response body is ignored.
 class webhook_sink final : public notification_sink {
  public:
   /// Throws std::invalid_argument with one sentence where nothing can be posted to the URL, or the CA file or a key cannot be used.
@@ -50,9 +50,9 @@ class webhook_sink final : public notification_sink {
   const webhook_settings settings_;
 };
 
-/// Notifications as e-mails, for those who gave an address; the others go to another sink. Each try has the same Message-ID.
+/// Sends notifications by e-mail if the recipient has an address, and otherwise to another sink. Every attempt has the same Message-ID.
 ///
-/// The replies 550 to 554 are final: no such mailbox, or the like. All else is tried again, also a password that is refused.
+/// Replies 550 to 554, such as an unknown mailbox, are final. Other failures are retried, including a rejected password.
 class smtp_sink final : public notification_sink {
  public:
   /// Throws std::invalid_argument with one sentence where the URL or the CA file cannot be used.

@@ -306,7 +306,7 @@ class otlp_exporter::worker : public std::enable_shared_from_this<worker> {
     wait(settings_.interval);
   }
 
-  // Twice as long each time, at random by up to a half less; longer where the collector says so.
+  // Exponential backoff, with up to half subtracted as jitter. Waits longer if the collector asks.
   void try_again(const answer& a) {
     const auto doubled = settings_.retry_min * (std::int64_t{1} << std::min(tries_ - 1, 20U));
     const auto longest = std::min<milliseconds>(doubled, settings_.retry_max);

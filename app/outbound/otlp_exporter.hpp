@@ -1,9 +1,8 @@
-// Takes the recent spans on to a collector: OTLP/HTTP with JSON, in batches, every interval.
+// Periodically exports recent spans to a collector, in batches, as OTLP/HTTP with JSON.
 //
-// Problem: a collector that is slow, refuses or is gone must never hold up an order. Solution: nobody hands a span to the exporter. It
-// takes what is new from the rings, on the client's thread, into a queue of its own. A batch is tried again, with a growing wait, after
-// 429, 502, 503, 504 or no answer; after tries_max, and after any other refusal, it is dropped. What no longer fits, or left a ring
-// before it was taken, is dropped too; all that is dropped is counted.
+// A slow or failing collector must never delay a request. So the exporter pulls new spans from the rings into its own queue, on the
+// client's thread. A batch is retried with backoff after 429, 502, 503, 504 or no response, and dropped after tries_max or any other error.
+// Spans are also dropped if the queue is full or the ring has overwritten them. All drops are counted.
 //
 // Made by app/serve/serve.cpp. The rings, and the texts that their spans view, outlive it.
 #pragma once
@@ -21,7 +20,7 @@
 
 namespace crema::outbound {
 
-/// What all spans of this process come from.
+/// The OpenTelemetry resource of this process's spans.
 struct resource {
   std::string service_name;                                     ///< empty: as the attributes say, else "crema"
   std::vector<std::pair<std::string, std::string>> attributes;  ///< more of them: "deployment.environment.name"
@@ -51,7 +50,7 @@ class otlp_exporter {
   otlp_exporter(const otlp_exporter&) = delete;
   otlp_exporter& operator=(const otlp_exporter&) = delete;
 
-  /// Sends what is left, each batch once, for stop_limit at the most. Safe to call twice.
+  /// Sends the remaining batches without retries, for at most stop_limit. Safe to call twice.
   void stop();
 
  private:

@@ -37,7 +37,7 @@ struct libpq_deleter {
 using result_ptr = std::unique_ptr<PGresult, libpq_deleter>;
 using connection_ptr = std::unique_ptr<PGconn, libpq_deleter>;
 
-// The server's first line says what; the rest is for those who wrote the statement.
+// The first line has the error; the rest is detail for the statement's author.
 std::string first_line(const char* message) {
   const std::string text = message == nullptr ? "" : message;
   return text.substr(0, text.find('\n'));
@@ -46,14 +46,14 @@ std::string first_line(const char* message) {
 constexpr int look_for_stop_every_ms = 100;
 
 connection_ptr begin_to_connect(const std::string& url, const std::string& password) {
-  // What stands behind the URL is stronger than it. A server that is gone without a word is noticed.
+  // Parameters after the URL override it. These also detect a server that has silently disappeared.
   const char* const names[] = {"dbname", "password", "application_name", "client_encoding", "keepalives_idle", "tcp_user_timeout", nullptr};
   const char* const values[] = {url.c_str(), password.empty() ? nullptr : password.c_str(), "crema", "UTF8", "10", "20000", nullptr};
   constexpr int url_is_dbname = 1;
   return connection_ptr(::PQconnectStartParams(names, values, url_is_dbname));
 }
 
-// It looks up the server's name, which takes as long as the name servers like, and nothing can stop that: so it is left to itself.
+// The DNS lookup may take long and cannot be cancelled, so it runs on a thread that can be abandoned.
 connection_ptr begin_beside(const std::string& url, const std::string& password, const std::stop_token& stop) {
   std::packaged_task<connection_ptr()> beginning([url, password] { return begin_to_connect(url, password); });
   auto begun = beginning.get_future();
@@ -63,7 +63,7 @@ connection_ptr begin_beside(const std::string& url, const std::string& password,
   return begun.get();
 }
 
-// By libpq. Of one thread, which waits for the server, but no longer than until it is told to stop. Whatever fails throws copy_failed.
+// A libpq connection for one thread. Calls block until they finish or a stop is requested. Every failure throws copy_failed.
 class connection {
  public:
   using value = std::optional<std::string>;  // nothing: NULL
@@ -344,8 +344,8 @@ std::string table_definition(const view_declaration& view, const std::string& sc
   return sql;
 }
 
-// The rows of one view in its table: those that were looked at or changed lately are in memory, so that most changes ask for nothing.
-// Nobody else writes the table. Belongs to the thread of its connection; throws copy_failed.
+// The table of one view. Recently used rows are cached, so most changes need no query. This is the table's only writer. Runs on its
+// connection's thread; throws copy_failed.
 class view_table final : public row_store {
  public:
   // `schema`: quoted. `last_number`: the highest that next_id() ever gave. `remembered_max`: rows between two calls of write().
@@ -627,8 +627,8 @@ class postgresql_copy final : public view_copy {
     for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
   }
 
-  // What others built on a view, and their grants, stay: a new version has further columns at the end. Only other columns than these, as
-  // before a release, need another view, which is made unless somebody's own depends on it.
+  // A new version only appends columns, which preserves dependent objects and grants. Other column changes, as before a release, recreate
+  // the SQL view unless a user's object depends on it.
   void publish(const std::string& name, const std::vector<std::string>& schemas) {
     const auto view = sql_name(system_.name) + "." + sql_name(name);
     auto definition = " VIEW " + view + " AS ";

@@ -1,8 +1,8 @@
-// Views and events of a system as tables in PostgreSQL: docs/postgresql.md has what people see there.
+// Copies a system's views and events to PostgreSQL tables. See docs/postgresql.md.
 //
-// What people read is views in the schema of the system's name. Behind them are tables in a schema of their own, "cafeteria_copy_1". A new
-// copy, of another history or with other columns, is made beside it, "cafeteria_copy_2"; once it has caught up, the views show it instead.
-// Of data in several shards, each has a copy of its own, and the views show them together.
+// Users read SQL views in a schema named after the system. The tables are in a separate schema, "cafeteria_copy_1". If the history or the
+// columns change, a new copy is built in "cafeteria_copy_2", and the SQL views switch once it has caught up. Each shard has its own copy,
+// and the SQL views combine them.
 #pragma once
 
 #include <memory>

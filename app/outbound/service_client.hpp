@@ -28,7 +28,7 @@ class service_client final : public service_transport {
             std::chrono::milliseconds time_limit, std::function<void(exchange_report)> done) override;
   std::string missing_setting(const context_declaration& service) const override;
 
-  /// Those that are set. Never null.
+  /// The service's current secrets. Never null.
   std::shared_ptr<const service_secrets> secrets_of(const context_declaration& service) const;
   /// One sentence for each setting that calls or webhooks need, and that is missing.
   std::vector<std::string> missing_settings(const context_declaration& service) const;
@@ -37,13 +37,13 @@ class service_client final : public service_transport {
   std::vector<std::string> reload();
 
  private:
-  // What was read last. It does not change.
+  // The most recently loaded values. Immutable.
   struct credentials {
     service_secrets secrets;
     std::vector<std::string> missing;
     std::string missing_for_calls;
     std::vector<std::string> header_lines;
-    std::vector<std::string> hidden_texts;  // removed from responses that tell of an error
+    std::vector<std::string> hidden_texts;  // redacted from error responses
     std::shared_ptr<const trust> trusted;
   };
   struct endpoint {

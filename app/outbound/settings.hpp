@@ -1,5 +1,5 @@
-// Where a node sends to, and how. Meanings and bounds are in config/settings.cpp; the defaults are these.
-// A `ca_file` has CAs beside the system's (app/outbound/client.hpp).
+// Settings of outbound connections, and their defaults. Descriptions and bounds are in config/settings.cpp. A `ca_file` adds CAs to the
+// system's (app/outbound/client.hpp).
 #pragma once
 
 #include <chrono>
@@ -47,7 +47,7 @@ struct otlp_settings {
   std::chrono::milliseconds stop_limit{2000};    ///< for what is left at the end
   std::uint64_t seed = 0;                        ///< of the waits' jitter
   std::string service_name;                      ///< empty: as the attributes say, else "crema"
-  std::vector<std::string> resource_attributes;  ///< "team=blue": what the spans are said to come from
+  std::vector<std::string> resource_attributes;  ///< "team=blue"
 };
 
 struct postgresql_settings {

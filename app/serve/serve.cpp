@@ -40,12 +40,12 @@
 #include "http/server.hpp"
 #include "storage/directory/durable_file.hpp"
 
-// Read by jemalloc at start: freed memory goes back to the system after a second, also when nobody allocates; and it asks for huge
-// pages, as what waits and what is awake is spread over more memory than the processor finds its way through in small ones.
+// Read by jemalloc at startup. Returns freed memory to the OS after a second, even when idle. Requests huge pages, because queued work and
+// active aggregates span more memory than the TLB covers with small pages.
 extern "C" const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,dirty_decay_ms:1000,muzzy_decay_ms:0,thp:always";
 
-// Stands before the C library's, as LMDB has no hook between the writes of a commit and its sync.
+// Overrides the C library's function, since LMDB has no hook between a commit's writes and its sync.
 extern "C" int fdatasync(int file) {
   static const auto of_library = reinterpret_cast<int (*)(int)>(dlsym(RTLD_NEXT, "fdatasync"));
   return crema::storage::paced_sync::before_sync(file) ? of_library(file) : -1;
@@ -141,7 +141,7 @@ std::string what_is_served(const config::node_settings& s, const std::string& sy
          s.http.listen.substr(0, s.http.listen.rfind(':')) + ":" + std::to_string(port) + " (data in " + s.data_directory + ")";
 }
 
-// Gives each system's history a point, for the last hour that operators see.
+// Adds a point to each system's time series.
 void sample_metrics(served_systems& systems, const commands::shared_parts& shared) try {
   double pages = 0, resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
@@ -167,8 +167,8 @@ std::jthread start_metrics_sampler(served_systems& systems, const commands::shar
   });
 }
 
-// Behind an inherited socket the clients of the predecessor wait in the kernel's queue: they are let in once they can be served,
-// not refused meanwhile. Bounded: what keeps a node from readiness must be seen through its health, too. False: the process shall end.
+// With an inherited socket, clients wait in the kernel's backlog until they can be served, instead of being refused. The wait is bounded,
+// so that the health endpoint can show why a node is not ready. Returns false if the process should exit.
 bool await_readiness(const served_systems& systems, const process::signals& signals) {
   constexpr std::chrono::milliseconds pause{2};
   constexpr std::chrono::seconds limit{10};
@@ -177,7 +177,7 @@ bool await_readiness(const served_systems& systems, const process::signals& sign
   return true;
 }
 
-// SIGHUP: log files are opened anew, secrets and all certificates read again. What cannot be read stays in force.
+// SIGHUP: reopens log files, and reloads secrets and certificates. If a file cannot be read, its old contents stay in use.
 
 void try_to_reload(const char* otherwise, const std::function<void()>& reload) {
   try {
@@ -218,7 +218,7 @@ void reload(const cli::serve_options& options, http::server& server, served_syst
   });
 }
 
-// What somebody outside wants next. Until then the service manager hears that the node is alive, for as long as it is.
+// Waits for the next signal. Meanwhile notifies the service manager's watchdog, as long as the node is live.
 process::request await_request(const process::signals& signals, const served_systems& systems) {
   const auto limit = process::watchdog_limit();
   if (!limit) return signals.wait();
@@ -228,7 +228,7 @@ process::request await_request(const process::signals& signals, const served_sys
   }
 }
 
-// Readiness is DOWN: a load balancer has `delay` to send its clients elsewhere. Told to end again, the process does not wait for that.
+// Readiness is DOWN: a load balancer has `delay` to send its clients elsewhere. A second stop signal skips the wait.
 void let_probes_notice(std::chrono::milliseconds delay, const process::signals& signals, http::server& server) {
   server.announce_end();
   const auto end = steady_clock::now() + delay;

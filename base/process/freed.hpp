@@ -1,4 +1,4 @@
-// For std::unique_ptr to what a C library hands out: std::unique_ptr<EVP_PKEY, freed<EVP_PKEY_free>>.
+// A deleter for objects of C libraries: std::unique_ptr<EVP_PKEY, freed<EVP_PKEY_free>>.
 #pragma once
 
 namespace crema::process {

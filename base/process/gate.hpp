@@ -1,9 +1,9 @@
-// Lets calls of other threads into an object, until that ends.
+// Protects an object from concurrent callbacks during its destruction.
 //
-// Problem: a callback may come on any thread, also while its receiver is taken apart. Solution: it passes a gate, which the receiver closes
-// first. Who is inside then is waited for, and who comes later does nothing.
+// Each callback enters the gate, and the object closes the gate before it is destroyed. Closing waits for running callbacks; later ones do
+// nothing.
 //
-// Thread-safe, but for close(): one thread calls that, and not from inside.
+// Thread-safe, except that only one thread may call close(), and not from inside the gate.
 #pragma once
 
 #include <future>
@@ -23,17 +23,17 @@ class gate {
   gate(const gate&) = delete;
   gate& operator=(const gate&) = delete;
 
-  /// The caller is inside for as long as it holds this. Null: it is closed.
+  /// The caller is inside the gate while it holds the result. Null if the gate is closed.
   std::shared_ptr<void> enter() const noexcept { return entrance_.lock(); }
 
-  /// What makes this call inside, or not at all. It may outlive the gate.
+  /// Wraps `call` so that it runs inside the gate, or not at all. The wrapper may outlive the gate.
   auto guard(auto call) const {
     return [entrance = entrance_, call = std::move(call)]<class... Arguments>(Arguments&&... arguments) {
       if (const auto inside = entrance.lock()) call(std::forward<Arguments>(arguments)...);
     };
   }
 
-  /// Returns once nobody is inside. From then on, nobody comes in.
+  /// Refuses new callers, and waits until all have left.
   void close() {
     open_.reset();
     is_empty_.wait();

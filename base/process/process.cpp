@@ -55,9 +55,9 @@ std::uint64_t raise_descriptor_limit() {
 
 void pause_soon(std::chrono::milliseconds time) {
   const auto self = ::getpid();
-  constexpr timespec a_moment{0, 200'000'000};  // so that the caller that asked for the pause is told
+  constexpr timespec a_moment{0, 200'000'000};  // lets the response to the pause request go out
   const timespec lasts{time.count() / 1000, time.count() % 1000 * 1'000'000};
-  // Nobody in a stopped process can wake it: another one does. After fork() in a process with threads, only such calls as these are safe.
+  // A stopped process cannot resume itself, so a child does. After fork() with threads, only async-signal-safe calls are allowed.
   const auto waker = ::fork();
   if (waker == 0) {
     ::close_range(0, ~0U, 0);  // should this process be killed meanwhile, its port and its data are free at once

@@ -1,8 +1,8 @@
-// Lets a thread wake another one once for many things that it hands over (docs/adr/0081).
+// Coalesces the wake-ups of other threads (docs/adr/0081).
 //
-// Problem: a thread that is woken for the first of fifty messages is done with that before the second comes, and sleeps again. To wake it,
-// and to write to a socket, each take longer than a message does. Solution: a thread that works in rounds keeps its wake-ups until the
-// round is over. No timer is involved: with little to do, a round has one message.
+// A thread woken for the first of fifty messages finishes it before the second arrives, and sleeps again. A wake-up or a socket write costs
+// more than handling a message. So a thread that works in rounds defers its wake-ups to the end of the round. No timer is involved: under
+// light load, a round has one message.
 #pragma once
 
 #include <algorithm>
@@ -12,10 +12,10 @@
 
 namespace crema::process {
 
-/// Keeps the wake-ups of the thread that makes it, for as long as it lives. Within another one, it does nothing.
+/// Defers the creating thread's wake-ups for its lifetime. A nested batch has no effect.
 class wake_batch {
  public:
-  /// `schedule_flush` is called with the first wake-up that is kept, and has flush() called soon. Without it, the end of this does that.
+  /// `schedule_flush` is called at the first deferred wake-up, and must arrange a flush() soon. Without it, the destructor flushes.
   explicit wake_batch(std::function<void()> schedule_flush = {}) : schedule_flush_(std::move(schedule_flush)) {
     if (current == nullptr) current = this;
   }
@@ -38,7 +38,7 @@ class wake_batch {
     if (kept.size() == 1 && current->schedule_flush_) current->schedule_flush_();
   }
 
-  /// Of this thread, if it has a batch. Also before it waits for one of those that it has not woken yet.
+  /// Runs this thread's deferred wake-ups, if any. Also call it before waiting for a thread whose wake-up may be deferred.
   static void flush() {
     while (current != nullptr && !current->kept_.empty())
       for (const auto& [whom, wake_up] : std::exchange(current->kept_, {})) wake_up();

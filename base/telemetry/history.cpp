@@ -22,7 +22,7 @@ std::string_view label(const reading& r, std::string_view name) noexcept {
   return found == r.of.end() ? std::string_view() : found->second;
 }
 
-// A stream of events is open for as long as its reader likes, and what operators look at is no customer's request.
+// Excludes event streams, whose duration is up to the reader, and operator requests.
 bool is_a_customers(std::string_view route) noexcept {
   return route != "unmatched" && !route.ends_with("/events") && route.find("/actuator/") == std::string_view::npos &&
          route.find("/ui/") == std::string_view::npos;

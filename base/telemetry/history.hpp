@@ -1,7 +1,6 @@
-// The last hour of one system's figures, a point every five seconds: what operators see before they have anything else that keeps metrics.
+// A time series of one system's key metrics: the last hour, at five-second intervals. For operators without a metrics server.
 //
-// The metrics sampler (app/serve/serve.cpp) reads the metrics and gives them to add(), so an order never waits for it. It is lost
-// with the process. Any thread.
+// The metrics sampler (app/serve/serve.cpp) calls add(), so requests never wait for it. Kept only in memory. Thread-safe.
 #pragma once
 
 #include <array>
@@ -17,7 +16,7 @@
 
 namespace crema::telemetry {
 
-/// What no metric tells.
+/// Process statistics that no metric provides.
 struct process_figures {
   double memory_bytes = 0;
   double cpu_seconds = 0;  ///< of all threads, since its start
@@ -42,7 +41,7 @@ class history {
     memory_mb,
     cpu_percent
   };
-  /// As they are answered, in the order of `figure`.
+  /// The names in responses, in the order of `figure`.
   static constexpr std::array<std::string_view, 12> names{"requests", "failures", "p50Ms",    "p99Ms",       "commitMs", "events",
                                                           "queue",    "active",   "restarts", "deadLetters", "memoryMB", "cpuPercent"};
   using point = std::array<double, names.size()>;  ///< NaN: not known
@@ -59,14 +58,14 @@ class history {
   /// `system`: its label in metrics, and the first segment of its paths; empty: it is the only one.
   explicit history(std::string system) : system_(std::move(system)) {}
 
-  /// `next_offset`: of the system's events. Where steps were missed, nothing is known of them.
+  /// `next_offset`: of the system's events. Missed intervals are recorded as unknown.
   void add(const std::vector<reading>& all, std::uint64_t next_offset, const process_figures& process, moment now);
 
-  /// At most so many, the latest ones.
+  /// The latest points, at most `points`.
   shown last(std::size_t points) const;
 
  private:
-  // What only grows, as it was when the last point was taken.
+  // The counter values at the last point.
   struct totals {
     double requests = 0, failures = 0, commits = 0, commit_seconds = 0, restarts = 0, dead_letters = 0, events = 0, cpu_seconds = 0;
     std::vector<reading::bucket> request_seconds = {};

@@ -75,8 +75,8 @@ std::size_t plain_length(std::string_view s) {
   return static_cast<std::size_t>(std::find_if_not(s.begin(), s.end(), [](unsigned char c) { return stands_for_itself[c]; }) - s.begin());
 }
 
-// A log line holds bytes that a client chose (a path, a header): whatever they are, one event stays one line of valid UTF-8, and its
-// reader sees what acts on a terminal instead of suffering it.
+// Log lines include client-controlled bytes, such as paths and headers. Escaping keeps each event on one line of valid UTF-8, without
+// terminal control characters.
 void append_escaped(std::string& out, std::string_view s) {
   for (;;) {
     const auto plain = plain_length(s);

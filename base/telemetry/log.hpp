@@ -1,6 +1,6 @@
-// Logging: one line an event, text on a terminal, JSON lines otherwise, and rotating files under the data directory.
-// The only place that knows spdlog. Thread-safe; never blocks a scheduler or io thread on a disk (lines gather in a bounded queue for
-// 50 ms at the most; when it is full, new ones are dropped and counted).
+// Logging: one line per event, text on a terminal, JSON lines otherwise, and rotating files under the data directory. The only place that
+// knows spdlog. Thread-safe; never blocks a scheduler or io thread on a disk (lines gather in a bounded queue for 50 ms at the most; when
+// it is full, new ones are dropped and counted).
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ struct log_settings {
 /// directory cannot be made or a file not be opened.
 /// Writes `crema.log` and `access.log` (JSON lines, UTC) into the directory; without one, access lines go to the console too.
 void start_logging(const log_settings& settings);
-/// Goes on in new files of the same names, once what is queued is in the present ones: for a tool that has moved those away. Any thread.
+/// Writes the queued lines, then reopens the log files. For external log rotation. Thread-safe.
 void reopen_log_files();
 /// Writes out what is queued.
 void stop_logging();
@@ -52,8 +52,8 @@ struct access_line {
 };
 void log_access(const access_line& line);
 /// Notifications sent by the `log` adapter: "To. 01033132570" and the text, with their id. `done` is called once, from any thread: true
-/// when the line is in crema.log on disk (without a directory: on the console), false where it could not be brought there, there was no
-/// room for it, or logging has not begun or has ended.
+/// when the line is in crema.log on disk (without a directory: on the console), false if the write failed, the queue was full, or logging
+/// is not running.
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done);
 
 }  // namespace crema::telemetry

@@ -38,7 +38,7 @@ bool succeeds(Write write) {
 // What became of the lines of one sink in one round.
 struct outcome {
   spdlog::sinks::sink* sink = nullptr;
-  log_file* file = nullptr;  // set: a line must last
+  log_file* file = nullptr;  // set: a line must be durable
   bool written = true;
 };
 

@@ -1,10 +1,9 @@
-// Log lines on their way to their sinks: many threads add, one thread formats and writes. Private to base/telemetry.
+// The queue of log lines: many threads add, and one thread formats and writes. Private to base/telemetry.
 //
-// A line may have to last: its caller is told when it is on disk, or that it could not be brought there. All such lines of one round
-// share one sync.
+// A caller can ask for a line to be durable, and is then told the result. All such lines of one round share a sync.
 //
-// The writing thread sleeps while lines gather, so that adding one costs a copy and not a wake-up of another thread: at three lines
-// an order, that was a tenth of the node's time. Thread-safe.
+// The writer sleeps while lines accumulate, so adding a line costs a copy but no wake-up. At three lines per order, wake-ups took a tenth
+// of the node's time. Thread-safe.
 #pragma once
 
 #include <spdlog/details/log_msg.h>
@@ -25,19 +24,18 @@
 
 namespace crema::telemetry {
 
-/// A rotating log file that can be made to last: what was written before sync() is on disk after it, in whichever file rotation left it.
-/// Used by the writing thread only.
+/// A rotating log file. sync() makes all earlier writes durable, even across a rotation. Used only by the writer thread.
 class log_file {
  public:
   /// Opened for appending, and not rotated on opening: a restart goes on in the same file. Throws where it cannot be opened.
   log_file(const std::filesystem::path& path, std::uint64_t bytes_max, std::uint32_t files_max);
 
   const spdlog::sink_ptr& sink() const noexcept { return sink_; }
-  /// Before a line that must last is written: from here on a rotation syncs what it closes.
+  /// Call before writing a durable line: rotation then syncs the file that it closes.
   void begin() noexcept { open_->owes = true; }
-  /// Goes on in a new file of the same name: a tool has moved the present one away. False: it cannot be opened, and lines are lost.
+  /// Reopens the file after external rotation. Returns false if that fails; lines are then lost.
   bool reopen() noexcept;
-  /// False: some of it may not be on disk, and is not tried again. The next line begins on a line of its own.
+  /// Returns false if some lines may not be durable. They are not retried, and the next entry starts on a new line.
   bool sync() noexcept;
   /// -1: it is not open.
   int descriptor() const noexcept { return open_->stream != nullptr ? ::fileno(open_->stream) : -1; }
@@ -65,7 +63,7 @@ class log_queue {
   void add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& line);
 
   /// `done(true)` when the line is in `file` on disk, `done(false)` where that failed or the queue is full. Called once, here or by the
-  /// writing thread. The file outlives the queue; null: `to` is no file, and a line lasts when it is written.
+  /// writing thread. The file outlives the queue; null: `to` is not a file, and a written line counts as durable.
   void add_lasting(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line, std::function<void(bool)> done);
 
   /// Writes what is queued, and ends the thread. Lines that come later are dropped.

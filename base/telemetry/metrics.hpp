@@ -48,8 +48,8 @@ class histogram {
 struct reading {
   std::string name;
   labels of;
-  double value = 0;         ///< of a histogram the sum of what it observed
-  std::uint64_t count = 0;  ///< of a histogram: how often it did
+  double value = 0;         ///< for a histogram, the sum of the observations
+  std::uint64_t count = 0;  ///< for a histogram, the number of observations
   struct bucket {
     double bound;  ///< the last one's is infinite
     std::uint64_t not_above;
@@ -60,7 +60,7 @@ struct reading {
 class metrics {
  public:
   metrics();
-  /// Of the same readings: what it makes carries `always` besides its own labels. For each of several nodes in one process.
+  /// A view of `whole` that adds the labels `always` to every metric that it creates. For several nodes in one process.
   metrics(const metrics& whole, labels always);
   metrics(const metrics&) = delete;
   metrics& operator=(const metrics&) = delete;

@@ -1,10 +1,9 @@
-// The recent spans, in a bounded ring: for people who look (/actuator/traces), and for an exporter that takes them on.
+// A bounded ring of recent spans, read by /actuator/traces and the exporter.
 //
-// What is kept is decided span by span, when it ends: whatever belongs to a sampled trace, and whatever failed or was slow, sampled or
-// not. What failed or was slow made its callers so too, so the way from a request down to the trouble is kept whole.
+// When a span ends, it is kept if its trace is sampled, or if it failed or was slow. Failure and slowness propagate to callers, so the
+// whole path from the request to the cause is kept.
 //
-// Thread-safe. Spans lie in shards by trace id: recording is a copy under the short lock of one of them. When a shard is full its
-// oldest span goes.
+// Thread-safe. The ring is sharded by trace id; recording copies the span under one shard's lock. A full shard drops its oldest span.
 #pragma once
 
 #include <array>
@@ -48,7 +47,7 @@ class trace_ring {
  public:
   explicit trace_ring(const trace_settings& s);
 
-  /// Asked before a span is made: what is not wanted costs no more than this.
+  /// Call before building a span, so that an unwanted span costs only this check.
   bool wants(bool sampled, bool failed, std::int64_t duration_us) const noexcept {
     return sampled || failed || (settings_.slow.count() > 0 && duration_us >= settings_.slow.count());
   }

@@ -1,5 +1,5 @@
-// Texts as people read them: characters, not bytes, and none that plays tricks on a terminal or on a reader of a log.
-// Also hexadecimal and percent encoding, and text_appender, which joins short pieces fast. Pure; any thread.
+// UTF-8 helpers, and escaping of characters that could control a terminal or mislead the reader of a log. Also hexadecimal and percent
+// encoding, and text_appender, which joins short pieces fast. Pure; any thread.
 #pragma once
 
 #include <array>
@@ -16,10 +16,10 @@ namespace crema {
 bool is_utf8(std::string_view text) noexcept;
 
 inline constexpr char32_t no_character = 0xFFFFFFFF;
-/// The character at `at`, which is moved behind it. Where there is none: no_character, and one byte.
+/// Decodes the character at `at` and advances past it. For invalid input, returns no_character and advances one byte.
 char32_t take_character(std::string_view text, std::size_t& at) noexcept;
 
-/// Acts instead of being read: see visible().
+/// Whether visible() escapes this character.
 bool is_acting(char32_t c) noexcept;
 /// "\u202e".
 void append_written_out(std::string& out, char32_t acting);
@@ -31,17 +31,17 @@ inline bool take(std::string_view& text, char c) noexcept {
   return true;
 }
 
-/// Without blanks and tabs at both ends, as HTTP and its neighbours have them around values.
+/// Removes spaces and tabs at both ends, as around HTTP header values.
 std::string_view trimmed(std::string_view text) noexcept;
 
 /// Two lower-case hexadecimal digits a byte.
 void write_hex(char* to, std::string_view bytes) noexcept;
 void append_hex(std::string& out, std::string_view bytes);
 std::string to_hex(std::string_view bytes);
-/// 0 to 15, of either case; -1: it is none.
+/// The value of a hexadecimal digit in either case, or -1.
 int hex_digit(char c) noexcept;
 
-/// As URLs have it (RFC 3986, 2.1): each byte for which `stays` is false as "%2F".
+/// Percent-encodes each byte for which `stays` is false (RFC 3986, 2.1).
 template <class Stays>
 std::string percent_encoded(std::string_view text, Stays stays) {
   std::string out;
@@ -57,7 +57,7 @@ std::string percent_encoded(std::string_view text, Stays stays) {
   }
   return out;
 }
-/// Letters, digits and "-._~" mean the same with and without it.
+/// Letters, digits and "-._~", which need no percent-encoding.
 constexpr bool is_unreserved(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
 }
@@ -65,12 +65,12 @@ constexpr bool is_unreserved(int c) noexcept {
 /// Unicode code points, as JSON Schema counts a length. `text` is UTF-8.
 std::size_t character_count(std::string_view text) noexcept;
 
-/// `text` with what acts instead of being read written out: control characters (C0, DEL, C1), those that turn the direction of writing,
-/// and the line and paragraph separators as "\u202e", bytes that are no UTF-8 as "\x9b". Characters of `kept` stay.
+/// Escapes control characters (C0, DEL, C1), bidirectional controls, and line and paragraph separators as "\u202e", and invalid UTF-8 bytes
+/// as "\x9b". Characters in `kept` are unchanged.
 std::string visible(std::string_view text, std::string_view kept = {});
 bool is_visible(std::string_view text, std::string_view kept = {}) noexcept;  ///< visible() would change nothing
 
-/// Copies without a call where there are up to 32 bytes: as their beginning and their end, which may overlap.
+/// Copies up to 32 bytes inline, as a head and a tail that may overlap.
 [[gnu::always_inline]] inline void copy_short(char* to, std::string_view piece) noexcept {
   const auto size = piece.size();
   const char* const from = piece.data();

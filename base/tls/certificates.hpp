@@ -1,4 +1,4 @@
-// Certificates of this process and of the peers that may speak to it, from files that settings name: for the HTTP door, and between nodes.
+// Loads this process's certificates and its trusted CAs from the configured files, for the HTTP server and peer connections.
 #pragma once
 
 #include <boost/asio/ssl/context.hpp>
@@ -16,19 +16,18 @@ struct named_file {
 
 // All throw std::invalid_argument, which names the setting and what to do.
 
-/// What this process shows: a certificate with those between it and its authority, and the key that belongs to it.
+/// Loads this process's certificate chain and private key.
 void show(boost::asio::ssl::context& context, const named_file& certificate, const named_file& key);
 
-/// Lets nobody in without a certificate of this authority.
+/// Requires peers to present a certificate from this CA.
 void require_certificates_of(boost::asio::ssl::context& context, const named_file& authority);
 
-/// The name (CN) in the certificate that the other side has shown; empty: it has shown none. After the handshake.
+/// The name (CN) in the peer's certificate; empty if it presented none. Call after the handshake.
 std::string name_of_peer(const SSL* connection);
 
-/// What the authority says of this process's certificate: an OCSP response in DER. Throws as those above.
+/// Reads the OCSP response (DER) for this process's certificate. Throws like the functions above.
 std::string read_staple(const named_file& file);
-/// Sends it along with the certificate to each client that asks, so that none has to ask the authority.
-/// `staple` stays for as long as the context.
+/// Enables OCSP stapling. `staple` must live as long as the context.
 void send_staple(boost::asio::ssl::context& context, const std::string& staple);
 
 }  // namespace crema::tls

@@ -63,7 +63,7 @@ system_declaration breakfast() {
       .finder_among("findByStatus", &delivery::status, {"Ordered", "Delivery Start"})
       .lets("rider", {"read", "Delivery Start", "Delivery Completed", "Ordered"});
 
-  // Who tells whom.
+  // Policies.
   s.whenever<ordered>().tell<prepare_delivery>();
   s.whenever<shipped>().tell<note_delivery>();
   s.whenever<delivered>().tell<note_delivery>();
@@ -75,7 +75,7 @@ system_declaration breakfast() {
       .tell<give_back_stock>([](const canceled& e) { return compose<give_back_stock>(qty{e.qty}, for_order{e.order_id}); })
       .at(&canceled::catalog_id);
 
-  // What must agree, order by order.
+  // Consistency checks, per order.
   s.book("payments", "Every ordered item is paid for.")
       .sums(&qty::qty)
       .left("ordered", adds<ordered>, takes<order_canceled>)
@@ -90,7 +90,7 @@ system_declaration breakfast() {
       .left("orders", adds<ordered>, takes<order_canceled>)
       .right("deliveries", adds<delivery_ordered, delivery_resumed>, takes<delivery_canceled>);
 
-  // What people look at.
+  // Views.
   s.view<my_order>("customer", "myOrder", "myOrders")
       .takes<ordered, delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
       .finder("findByCustomerid", &my_order::customer_id)

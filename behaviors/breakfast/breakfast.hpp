@@ -1,4 +1,4 @@
-// Breakfast delivery: an order, its customer, its stock and its payment in one synchronous chain; the delivery in its own time.
+// Breakfast delivery. Order, customer, stock and payment form one synchronous chain; the delivery is asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

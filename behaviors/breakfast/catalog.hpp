@@ -1,4 +1,4 @@
-// What there is to eat, with its price and its stock. An order takes its stock in its own step; what it took comes back with its cancel.
+// A food in the catalogue, with its price and stock. An order takes stock synchronously, and a cancellation returns it.
 //
 // Pure; called by the catalogue's entity, one message at a time.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace crema::breakfast {
 
-/// By how much the stock changed: a view that has not seen every step yet adds it up.
+/// The change in stock. Views add up these deltas, because they may not have seen every step yet.
 struct stock_change {
   std::int64_t stock_change = 0;
   static field_list fields() { return {field<&stock_change::stock_change>("stockChange")}; }
@@ -37,7 +37,7 @@ inline bool archived(const catalog& s) { return s.removed; }
 struct register_catalog : command<"register_catalog", name, stock, price> {};
 struct replace_catalog : command<"replace_catalog", name, stock, price> {};
 
-/// What is left out stays as it is.
+/// Omitted fields stay unchanged.
 struct new_offer {
   std::optional<std::string> name{};
   std::optional<std::int64_t> stock{};
@@ -60,6 +60,6 @@ result<outcome> decide(const catalog&, const replace_catalog&, const given&);   
 result<outcome> decide(const catalog&, const change_catalog&, const given&);    // → catalog_changed
 result<outcome> decide(const catalog&, const remove_catalog&, const given&);    // → catalog_removed
 result<outcome> decide(const catalog&, const take_stock&, const given&);        // enough left → stock_changed
-result<outcome> decide(const catalog&, const give_back_stock&, const given&);   // → stock_changed, also of one that was removed
+result<outcome> decide(const catalog&, const give_back_stock&, const given&);   // → stock_changed, even if removed
 
 }  // namespace crema::breakfast

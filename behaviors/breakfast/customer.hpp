@@ -1,4 +1,4 @@
-// The customer: joins, changes, leaves. Who has left can order nothing more.
+// A customer can join, change details and leave. A customer who has left cannot order.
 //
 // Pure; called by the customer's entity, one message at a time.
 #pragma once
@@ -23,7 +23,7 @@ struct contact {
   }
 };
 
-/// The customer's number again, as a field: orders and tokens name her by it. Null: she joined before there was such a field.
+/// The customer's number as a field, by which orders and tokens refer to the customer. Null in data from before this field existed.
 struct own_number {
   std::optional<std::int64_t> own_number{};
   static field_list fields() { return {field<&own_number::own_number>("customerid").hide()}; }
@@ -49,7 +49,7 @@ inline bool archived(const customer& s) { return s.left; }
 struct join : command<"join", customer_facts> {};
 struct replace_customer : command<"replace_customer", customer_facts> {};
 
-/// What is left out stays as it is.
+/// Omitted fields stay unchanged.
 struct new_contact {
   std::optional<std::string> name{};
   std::optional<std::string> phone{};

@@ -16,7 +16,7 @@ result<outcome> decide(const delivery& s, const prepare_delivery&, const given& 
   const order_id number{g.number()};
   const bool ships_itself = g.setting<bool>("autoShip");
   if (g.exists) {
-    // A cancel came first, and may still fail: then it goes back to an order that is known here.
+    // A cancel arrived first and may still fail. The delivery must then know its order.
     if (!s.unknown) return nothing();
     auto noted = record_event<delivery_ordered>(number, status{delivery_status::canceled});
     return ships_itself ? std::move(noted).then_after(resumed_by, start_if_resumed{}) : noted;

@@ -29,12 +29,12 @@ struct shipped : event<"Shipped", delivery_facts> {};
 struct delivered : event<"Delivered", delivery_facts> {};
 struct delivery_canceled : event<"DeliveryCanceled", delivery_facts, was_known> {};
 struct delivery_resumed : event<"DeliveryResumed", delivery_facts> {};
-/// It was sent by mistake, and waits to be sent again.
+/// The delivery was started by mistake, and waits to be started again.
 struct delivery_put_back : event<"DeliveryPutBack", delivery_facts> {};
 
 struct cancel_notes {
-  delivery_status before_cancel{};  ///< to which a cancel that failed goes back
-  bool unknown = false;             ///< nothing but a cancel that failed: not in the collection
+  delivery_status before_cancel{};  ///< restored if the cancel fails
+  bool unknown = false;             ///< only a failed cancel is recorded, so it is not in the collection
   static field_list fields() {
     return {field<&cancel_notes::before_cancel>("beforeCancel").hide(), field<&cancel_notes::unknown>("unknown").hide()};
   }
@@ -53,7 +53,7 @@ struct prepare_delivery : command<"prepare_delivery"> {};
 struct start_delivery : command<"start_delivery"> {};
 struct complete_delivery : command<"complete_delivery"> {};
 struct put_back_delivery : command<"put_back_delivery"> {};
-/// Some time after an order's message met a cancel: if that failed, the delivery starts by itself after all.
+/// A timer, set when the order's message finds the delivery canceled. If that cancel has failed since, the delivery starts automatically.
 struct start_if_resumed : command<"start_if_resumed"> {};
 /// Asked by an order that is being canceled.
 struct cancel_delivery : command<"cancel_delivery"> {};

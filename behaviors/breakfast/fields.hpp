@@ -1,4 +1,4 @@
-// The breakfast's fields with their limits: each is written here, and named by whatever carries it.
+// The breakfast system's fields and their limits. Each is defined once, and composed into records.
 //
 // The spellings `foodcaltalogid`, `foodcatlogid` and `amout` are the API's: FROZEN. Delivery and pay carry their order's number.
 #pragma once
@@ -43,7 +43,7 @@ struct customer_id {
   }
 };
 
-/// The order for which something is done.
+/// The order that a record refers to.
 struct for_order {
   std::int64_t for_order = 0;
   static field_list fields() { return {field<&for_order::for_order>("forOrder").hide()}; }

@@ -26,7 +26,7 @@ struct order : state<"order", order_facts> {};
 
 struct place_order : command<"place_order", qty, catalog_id, customer_id> {};
 struct cancel_order : command<"cancel_order"> {};
-/// The delivery has come so far.
+/// Reports the delivery's status.
 struct note_delivery : command<"note_delivery", status<delivery_status>> {};
 
 result<outcome> decide(const order&, const place_order&, const given&);    // nothing → asks customer, catalogue, pay → ordered

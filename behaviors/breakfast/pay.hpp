@@ -1,4 +1,4 @@
-// The payment of one order, under the order's number: a step of the order's chain, taken back when the order is canceled.
+// The payment of one order, under the order's number: a step of the order's chain, reversed when the order is canceled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -33,12 +33,12 @@ struct canceled : event<"Cancelled", pay_facts> {};
 struct pay : state<"pay", pay_facts> {};
 
 struct approve_pay : command<"approve_pay", qty, amount, catalog_id> {};
-/// Takes back the payment of an order that failed.
+/// Undoes the payment of an order that failed.
 struct void_pay : command<"void_pay"> {};
 struct cancel_pay : command<"cancel_pay"> {};
 
 result<outcome> decide(const pay&, const approve_pay&, const given&);  // nothing → paid
-result<outcome> decide(const pay&, const void_pay&, const given&);     // Paid → canceled, as if it had never been
+result<outcome> decide(const pay&, const void_pay&, const given&);     // Paid → canceled, and voided
 result<outcome> decide(const pay&, const cancel_pay&, const given&);   // Paid → canceled
 
 }  // namespace crema::breakfast

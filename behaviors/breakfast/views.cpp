@@ -19,7 +19,7 @@ void apply(rows<my_order>& all, const delivery_ordered& e, const event_meta& m) 
   all.update(m.id, [&](my_order& row) { row.delivery_id = m.number(); });  // its cancel may still fail
 }
 
-// By how much, not to what: an order whose chain is still open has taken stock already, but is not shown before it counts.
+// Applies the delta instead of the total, which may include stock taken by a chain that is not confirmed yet.
 void apply(rows<catalog_view>& all, const catalog_facts& e, const event_meta& m) {
   all.upsert(m.id,
              [&](catalog_view& row) { row = compose<catalog_view>(e, offered_catalog{m.number()}, stock{row.stock + e.stock_change}); });
@@ -27,7 +27,7 @@ void apply(rows<catalog_view>& all, const catalog_facts& e, const event_meta& m)
 
 void apply(rows<catalog_view>& all, const catalog_removed&, const event_meta& m) { all.erase(m.id); }
 
-// The stock only: a step that counts late still carries the name and the price of its time.
+// Updates only the stock: a step that is confirmed late carries an outdated name and price.
 void apply(rows<catalog_view>& all, const stock_changed& e, const event_meta& m) {
   all.update(m.id, [&](catalog_view& row) { row.stock += e.stock_change; });
 }

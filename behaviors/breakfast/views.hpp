@@ -1,4 +1,4 @@
-// What people look at: the customer's orders, and the catalogue as it is offered. Rows carry the order's and the catalogue's number.
+// Views of the customer's orders and of the catalogue. Rows carry the order's and the catalogue's number.
 #pragma once
 
 #include <crema/declaration.hpp>

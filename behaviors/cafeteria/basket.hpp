@@ -1,4 +1,4 @@
-// A basket: what a customer has chosen from the menu, and the total that she has seen. Pure.
+// A basket: the items that a customer chose from the menu, and the total that was displayed. Pure.
 #pragma once
 
 #include <crema/decider.hpp>

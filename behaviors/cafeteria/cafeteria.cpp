@@ -162,7 +162,7 @@ system_declaration cafeteria() {
 
   payments::declare(s, "/ui/order?number={number}");
 
-  // Who tells whom.
+  // Policies.
   s.whenever<payment_approved>().unless(&has_receipt::has_receipt).tell<make_drink>();
 
   s.whenever<order_canceled>().tell<cancel_drink>(number_as<order_id>);
@@ -193,7 +193,7 @@ system_declaration cafeteria() {
   s.whenever<ordered>().when(is_by_guest).tell<release_quota>(of_order);
   s.whenever<order_closed>().when(is_by_guest).tell<release_quota_later>(of_order);
 
-  // Each movement of money gets a receipt. The first brings the pickup number, and only then does the drink go on the board.
+  // Each movement of money gets a receipt. The first receipt assigns the pickup number, and only then does the drink go on the board.
   s.whenever<ordered>().when(has_lines).tell<issue_receipt>(sale_receipt({1})).at(the_till);
   s.whenever<receipt_issued>().tell<attach_receipt>().at([](const auto& e) { return e.issued.order_id; });
   s.whenever<receipt_attached>().when([](const auto& e) { return e.order_count > 0; }).tell<make_drink>(of_order);
@@ -202,7 +202,7 @@ system_declaration cafeteria() {
   s.whenever<drink_canceled>().when(has_lines).tell<complete_cancel>();
   s.whenever<cancel_completed>().tell<issue_receipt>(refund_receipt).at(the_till).tell<unlist_open_order>(of_order).at(the_till);
 
-  // A difference goes back the way it was paid, and into the month in which the sale was counted.
+  // A difference is settled by the original payment method, and counted in the month of the original sale.
   s.whenever<order_amended>().tell<adjust_payment>().tell<amend_drink>();
   s.whenever<order_refunded>().tell<adjust_payment>();
   s.whenever<payment_adjusted>().when([](const auto& e) { return e.difference > 0; }).tell<count_sale>([](const auto& e) {
@@ -215,7 +215,7 @@ system_declaration cafeteria() {
     return compose<payments::refund_checkout_up_to>(payments::refund_due{-*e.adjustment});
   });
 
-  // What must agree, order by order.
+  // Consistency checks, per order.
   s.book("payments", "Each valid order has a payment.")
       .left("orders", adds<ordered, order_cancel_reverted>, takes<order_canceled>)
       .right("payments", adds<payment_approved>, takes<payment_canceled>);
@@ -248,7 +248,7 @@ system_declaration cafeteria() {
 
   declare_messages(s);
 
-  // What people look at.
+  // Views.
   s.view<mypage>("customercenter", "mypage", "mypages")
       .takes<ordered, order_canceled, order_cancel_reverted, receipted, made, put_back, handed_over>()
       .takes<payment_requested, payment_page_ready, order_closed, refund_changed>()

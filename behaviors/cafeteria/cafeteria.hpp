@@ -1,4 +1,4 @@
-// The cafeteria: drink orders. Order, payment and sale in one synchronous chain; drink, views and messages in their own time.
+// The cafeteria: drink orders. Order, payment and sale form one synchronous chain; drinks, views and notifications are asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -11,7 +11,7 @@ namespace {
 
 bool is_paid_in_full(const order& s) { return s.lines && s.status == order_status::ordered && !s.refunded; }
 
-// There is always room for one more, which takes back the rest.
+// One receipt is always reserved for refunding the remainder.
 std::optional<rejection> check_room(const order& s, std::size_t for_receipts, const wording& say) {
   if (s.receipts_due + for_receipts < receipts_max) return std::nullopt;
   return say.conflict({}, "This order has too many receipts. It can only be voided or refunded as a whole.",

@@ -1,4 +1,4 @@
-// What staff do to an order that has lines: take its payment, amend it, void it, refund it.
+// Staff commands for an order with lines: pay, amend, void and refund.
 //
 // Until the drink is made, an order can be amended or voided; from then on, only refunded. The drink is asked, so the answer says whether
 // to hand money over. Pure; called by the order's entity, one message at a time.

@@ -4,7 +4,7 @@ namespace crema::cafeteria {
 
 namespace {
 
-// A canceled order goes on in the background until the cancel has succeeded or failed, so its progress is kept but not shown.
+// A canceled order continues in the background until the cancel has succeeded or failed, so its progress is kept but not shown.
 void move_on(rows<mypage>& all, const drink_facts& e, mypage_status progress) {
   all.update(e.order_id, [&](mypage& row) {
     row.progress = progress;
@@ -16,7 +16,7 @@ void begin_row(rows<mypage>& all, const auto& e, const event_meta& m, mypage_sta
   all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{first}, progress{mypage_status::ordered}, payment_url{}, refund{}));
 }
 
-// The sum of the rows that are shown, not the event's: that one may count an order whose chain fails in the end.
+// Sums the visible rows. The event's total may include an order whose chain later fails.
 void enter(rows<sale_page>& all, const sale_facts& e, std::int64_t amt) {
   const auto before = all.last(ledger_finder, {e.phone_number, e.yyyymm});
   all.append(compose<sale_page>(e, entered_amt{amt}, running_sum{(before ? before->sum_amt : 0) + amt}));

@@ -1,4 +1,4 @@
-// What people look at: the customer's page, the barista's list and the ledger of sales.
+// Views: the customer's page, the barista's list and the ledger of sales.
 //
 // Each view is built from the event stream in its order, and never sees a chain that failed: an order's own event comes before
 // anything of its drink. Rows of mypage and orderinfo carry the order's number, those of the ledger are appended.
@@ -27,7 +27,7 @@ constexpr auto texts(mypage_status) {
   return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver", "AwaitingPayment", "Expired", "PaymentFailed");
 }
 
-/// What the row would show were the order not canceled: shown again when the cancel fails.
+/// The status without the cancellation. It is shown again if the cancel fails.
 struct progress {
   mypage_status progress{};
   static field_list fields() { return {field<&progress::progress>("progress").hide()}; }
@@ -55,7 +55,7 @@ struct orderinfo : row<"orderinfo", order_id, phone_number, product_name, qty, s
 
 void apply(rows<orderinfo>&, const drink_facts&, const event_meta&);
 
-/// What the wall screen may know of a drink that nobody has picked up yet.
+/// The public data of a drink that awaits pickup, for the wall screen.
 struct pickup_row : row<"pickup", pickup, create_time, status<drink_status>> {};
 
 void apply(rows<pickup_row>& all, const std::derived_from<drink_facts> auto& e, const event_meta&) {
@@ -64,7 +64,7 @@ void apply(rows<pickup_row>& all, const std::derived_from<drink_facts> auto& e, 
   all.put(e.order_id, compose<pickup_row>(e));
 }
 
-// sale_page: the ledger. What was counted and taken back, with the running sum
+// sale_page: the ledger of sales and reversals, with the running total
 
 /// By phone number and month: how the ledger finds its last row.
 inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";

@@ -1,4 +1,4 @@
-// What a business day has brought: the totals of its receipts, and the orders that are still open.
+// The report of a business day: the totals of its receipts, and the orders that are still open.
 #pragma once
 
 #include "line.hpp"
@@ -39,7 +39,7 @@ struct open_order : facts<order_id, product_name, amt, or_default<pickup>> {};
 
 inline constexpr std::size_t open_orders_max = 100;
 
-/// The newest, also of earlier days.
+/// The newest open orders, including those of earlier days.
 struct open_orders {
   std::vector<open_order> unpaid{}, unmade{};
   std::int64_t unlisted = 0;

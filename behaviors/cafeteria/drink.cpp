@@ -70,12 +70,12 @@ result<outcome> decide(const drink& s, const hand_over_drink&, const given& g) {
 }
 
 result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
-  // The order's cancel and the payment's make_drink have different senders, so nothing promises their order here. A cancel that comes
-  // first cancels the drink for good: taken as "nothing to do", it would leave a customer who canceled with a bill and a drink;
-  // taken as cancel_failed, it would tell him of a drink that nobody has started. The make_drink that follows finds it canceled.
+  // The order's cancel and the payment's make_drink have different senders, so they can arrive in either order. An early cancel is final,
+  // and the later make_drink finds the drink canceled. Ignoring the cancel would leave the customer with a bill and a drink. Recording
+  // cancel_failed would report a drink that was never started.
   const status canceled{drink_status::drink_canceled};
   if (!g.exists) return record_event<drink_canceled>(c, create_time{g.now}, canceled, was_known{false});
-  // A cancel that was told "too late" stays refused, also where the drink was put back since: the order has taken it back.
+  // A cancel that was rejected as too late stays rejected, even if the drink was put back since: the order has already reverted it.
   if (c.cancel_attempt <= s.cancel_attempt) return nothing();
   if (c.is_void && s.status == drink_status::receipted) return record_event<drink_canceled>(s, canceled, was_known{true});
   switch (s.status) {

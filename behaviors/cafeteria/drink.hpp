@@ -1,4 +1,4 @@
-// The drink of one order, under the order's number: what the barista takes on and makes.
+// The drink of one order, under the order's number. The barista accepts it and makes it.
 //
 // Pure; called by the drink's entity, one message at a time.
 #pragma once
@@ -43,7 +43,7 @@ struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known, or_defaul
 struct drink_amended : event<"DrinkAmended", drink_facts, ticket, amendments, locks> {};
 struct drink_locked : event<"DrinkLocked", drink_facts, locks> {};
 struct drink_unlocked : event<"DrinkUnlocked", drink_facts, locks> {};
-/// The drink stays as it is; the order must take its cancel back.
+/// The drink is unchanged, and the order must revert its cancellation.
 struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt, hidden<contact>, or_default<ticket>> {};
 
 // state. Its cancel_attempt is the last one that was answered with cancel_failed.

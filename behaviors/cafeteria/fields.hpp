@@ -1,4 +1,4 @@
-// The cafeteria's fields with their limits: each is written here, and named by whatever carries it.
+// The cafeteria's fields and their limits. Each is defined once, and composed into records.
 #pragma once
 
 #include <cstdint>
@@ -79,7 +79,7 @@ struct yyyymm {
   }
 };
 
-/// Where the shop is. 0: it was paid before days were counted.
+/// In the shop's time zone. 0 in payments from before this field existed.
 struct day_of_month {
   std::int32_t day_of_month = 0;
   static field_list fields() { return {field<&day_of_month::day_of_month>("dayOfMonth").hide()}; }
@@ -95,7 +95,7 @@ struct language {
   }
 };
 
-/// How the customer wants to be told about this order.
+/// How the customer wants to be notified about this order.
 struct contact {
   spoken language{};
   std::string email{};
@@ -116,13 +116,13 @@ struct create_time {
   static field_list fields() { return {field<&create_time::create_time>("createTime").means("The creation time.")}; }
 };
 
-/// How often the cancel of an order was begun: tells a late answer to an earlier attempt from the present one.
+/// Counts an order's cancel attempts, to distinguish a late reply to an earlier attempt from the current one.
 struct cancel_attempt {
   std::int64_t cancel_attempt = 0;
   static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }
 };
 
-/// Staff have canceled the order, which they may also while its drink is being made.
+/// Staff canceled the order, which is allowed even while its drink is being made.
 struct is_void {
   bool is_void = false;
   static field_list fields() { return {field<&is_void::is_void>("isVoid").hide()}; }
@@ -140,7 +140,8 @@ struct reason {
   static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).means("It is printed on the receipt.")}; }
 };
 
-/// Counter: it is still to be paid there. Terminal: by card, on the shop's own. Other: an order of the original form without a provider.
+/// Counter: to be paid at the counter. Terminal: by card, on the shop's own terminal. Other: an order of the original form without a
+/// provider.
 enum class payment_method : std::uint8_t { cash, terminal, provider, counter, other };
 constexpr auto texts(payment_method) { return one_of("Cash", "Terminal", "Provider", "Counter", "Other"); }
 
@@ -157,7 +158,7 @@ struct tender {
   bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
 };
 
-/// The till gives it to a paid order.
+/// Assigned to a paid order by the till.
 struct pickup {
   std::optional<std::int64_t> pickup_number{};
   std::optional<calendar_date> day{};

@@ -25,7 +25,7 @@ result<outcome> decide(const guest_quota&, const release_quota_later& c, const g
 
 void evolve(guest_quota& s, const quota_taken& e) { s.places.push_back(e); }
 
-// Only one: the order that follows a failed one may have its number, and its place before the undo arrives.
+// Removes only one entry: the next order may reuse a failed order's number, and take its slot before the undo arrives.
 void evolve(guest_quota& s, const quota_released& e) {
   if (const auto at = std::ranges::find(s.places, e.order_id, &quota_place::order_id); at != s.places.end()) s.places.erase(at);
 }

@@ -1,4 +1,4 @@
-// The unpaid orders of all guests. There is one quota; a guest's order takes a place in it until it is paid or has ended. Pure.
+// The unpaid orders of all guests. There is one quota; a guest's order takes a slot in it until it is paid or has ended. Pure.
 #pragma once
 
 #include <crema/decider.hpp>
@@ -27,7 +27,7 @@ inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
 struct take_quota : command<"take_quota", quota_place, language> {};
 struct release_quota : command<"release_quota", order_id> {};
-/// After a minute. Otherwise a stranger who orders and cancels in turn would meet no limit.
+/// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
 struct release_quota_later : command<"release_quota_later", order_id> {};
 
 result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // below both limits → quota_taken

@@ -17,7 +17,7 @@ std::int64_t tax_in(std::int64_t gross, decimal percent) {
   return share_of(gross, rate, 100 * std::int64_t{millionths_end} + rate);
 }
 
-// Of UTF-8.
+// Counts UTF-8 characters, not bytes.
 std::string first_characters(const std::string& text, std::size_t count) {
   return {text.begin(), std::ranges::find_if(text, [&](char byte) { return (byte & 0xc0) != 0x80 && count-- == 0; })};
 }

@@ -76,9 +76,9 @@ line_list with_tax(line_list);
 /// Keeps `totals` in the order of their rates.
 void add_taxes(std::vector<tax_total>& totals, const line_list&);
 
-/// Marks so many more units of the line as refunded, and returns them as a negative line. That many must be left.
+/// Marks `units` more units of the line as refunded, and returns them as a negative line. That many must be left.
 line take_back(line& sold, std::int64_t units);
-/// The same for all that is left of all lines. Empty: nothing is.
+/// Refunds all remaining units of all lines. Returns an empty list if none remain.
 line_list take_back_rest(line_list& sold);
 
 }  // namespace crema::cafeteria

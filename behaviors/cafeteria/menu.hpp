@@ -1,4 +1,4 @@
-// The menu: what the shop sells, and at which price. While it has no product, customers name both themselves.
+// The menu: the shop's products and prices. While it is empty, orders may name any product and price.
 //
 // Pure; called by the product's entity, one message at a time.
 #pragma once
@@ -72,7 +72,7 @@ struct product : state<"product", product_facts, off_menu, product_details> {};
 inline bool archived(const product& s) { return s.off_menu; }
 
 struct add_product : command<"add_product", product_facts, product_details> {};
-/// What is left out stays as it is.
+/// Omitted fields stay unchanged.
 struct change_product : command<"change_product", product_changes, product_details> {
   static field_list fields() {
     auto all = parts::fields();
@@ -93,7 +93,7 @@ result<outcome> decide(const product&, const remove_product&, const given&);    
 /// Null: no product has this name. Two managers may add one name at the same moment; then the product with the lower number counts.
 const reference_row* on_menu(const std::string& name, const given&);
 
-/// Why the menu does not allow this order. Nothing: it does, or there is none.
+/// Returns why the menu does not allow this order, or nullopt if it does or the menu is empty.
 std::optional<rejection> check_against_menu(const place_order&, const given&);
 
 }  // namespace crema::cafeteria

@@ -45,7 +45,7 @@ std::string receipt_text(const receipt& r, const wording& words) {
   return text;
 }
 
-// An order and its drink have one number.
+// An order and its drink have the same number.
 std::optional<notification> message(const phone_number& to, const contact& c, const event_meta& m, std::string about, std::string text) {
   if (to.phone_number.empty() && c.email.empty()) return std::nullopt;
   return notification{to.phone_number, std::move(text), "order", m.number(), std::move(about), std::string(literal_of(c.language)),

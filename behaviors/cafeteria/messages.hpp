@@ -1,4 +1,4 @@
-// What the customer is told.
+// Notifications to customers.
 #pragma once
 
 #include <crema/system_builder.hpp>

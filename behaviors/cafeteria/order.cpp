@@ -33,7 +33,7 @@ result<outcome> decide(const order& s, const cancel_order&, const given& g) {
 }
 
 result<outcome> decide(const order& s, const revert_cancel& c, const given& g) {
-  // Only the attempt that failed is reverted: a repeated "no" to an earlier one must not take back a newer cancel.
+  // Only the failed attempt is reverted: a duplicate rejection of an earlier attempt must not revert a newer cancel.
   if (s.cancel_attempt != c.cancel_attempt) return nothing();
   const status stands{order_status::ordered};
   auto o = record_once<order_cancel_reverted>(s, g, stands);
@@ -54,7 +54,7 @@ result<outcome> decide(const order& s, const show_payment_page& c, const given&)
   return record_event<payment_page_ready>(s, payment_url{c.page_url});
 }
 
-// An order that was canceled meanwhile has sent cancel_checkout, which gives this payment back.
+// An order that was canceled meanwhile has sent cancel_checkout, which refunds this payment.
 result<outcome> decide(const order& s, const confirm_order&, const given& g) {
   if (s.status != order_status::awaiting_payment) return nothing();
   if (g.reply<payment_approved>()) return record_event<ordered>(s, status{order_status::ordered}, was_unpaid{s.lines.has_value()});
@@ -67,7 +67,7 @@ result<outcome> decide(const order& s, const close_order& c, const given&) {
   return record_event<order_closed>(s, status{order_status::payment_failed});
 }
 
-// The money is gone, so the till must hear of it whether the cancel succeeds or fails.
+// The money is already refunded, so the till must record it whether the cancel succeeds or fails.
 result<outcome> decide(const order& s, const cancel_refunded_order&, const given& g) {
   if (s.lines && (s.receipts_due == 0 || s.refunded.value_or(0) == s.amt)) return nothing();
   if (s.refunded) return record_event(refund_by_provider(s));

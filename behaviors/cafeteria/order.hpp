@@ -1,7 +1,7 @@
-// The order: what a customer asked for. It is Ordered only once it is paid; its cancel is a saga that may fail later.
+// A customer's order. It is Ordered only once it is paid; its cancel is a saga that may fail later.
 //
 // Without a payment provider, the request that places it also pays it. With one, it is AwaitingPayment until its checkout has ended.
-// placing.cpp has the rules for a new order, and counter.hpp what staff do to it.
+// placing.cpp has the rules for a new order, and counter.hpp the staff's commands.
 //
 // Pure; called by the order's entity, one message at a time.
 #pragma once
@@ -55,7 +55,7 @@ struct was_unpaid {
 };
 
 struct till_progress {
-  std::uint32_t receipts_due = 0;      ///< that the till was told to issue
+  std::uint32_t receipts_due = 0;      ///< receipts requested from the till
   bool is_repaid_by_provider = false;  ///< wholly, and not at the order's request
   static field_list fields() {
     return {field<&till_progress::receipts_due>("receiptsDue").hide(),
@@ -63,10 +63,10 @@ struct till_progress {
   }
 };
 
-// events. Each carries the order as it then is: the event feed shows it whole.
+// events. Each carries the complete order, for the event feed.
 
 using order_facts = facts<phone_number, product_name, qty, amt, create_time, status<order_status>>;
-/// What only an order with lines has.
+/// Fields that only orders with lines have.
 using order_details = or_default<facts<ticket, tender, refunded, guest_digest>>;
 using return_facts = facts<order_facts, order_details, returned, difference>;
 
@@ -105,15 +105,15 @@ bool is_pending(const order&);
 struct place_order : command<"place_order", phone_number, product_name, qty, amt, contact> {};
 struct cancel_order : command<"cancel_order"> {};
 struct revert_cancel : command<"revert_cancel", order_id, cancel_attempt> {};
-// What the checkout reports.
+// Commands from the checkout.
 struct show_payment_page : command<"show_payment_page", payments::page_url> {};
 struct confirm_order : command<"confirm_order"> {};
 struct close_order : command<"close_order", status<payments::checkout_status>> {};
-/// All of its money has gone back, by a manager or at the provider.
+/// The order was fully refunded, by a manager or at the provider.
 struct cancel_refunded_order : command<"cancel_refunded_order"> {};
 struct note_refund : command<"note_refund", refund> {};
 struct note_partial_refund : command<"note_partial_refund"> {};
-// What the till and the drink report.
+// Commands from the till and the drink.
 struct attach_receipt : command<"attach_receipt", issued_receipt, order_count> {};
 struct complete_cancel : command<"complete_cancel"> {};
 
@@ -123,13 +123,13 @@ result<outcome> decide(const order&, const revert_cancel&, const given&);  // Or
 result<outcome> decide(const order&, const show_payment_page&, const given&);      // AwaitingPayment → payment_page_ready
 result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → asks approve_payment → ordered
 result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
-result<outcome> decide(const order&, const note_refund&, const given&);            // does not stand → refund_changed
+result<outcome> decide(const order&, const note_refund&, const given&);            // no longer in effect → refund_changed
 result<outcome> decide(const order&, const cancel_refunded_order&, const given&);  // Ordered → order_canceled
 result<outcome> decide(const order&, const note_partial_refund&, const given&);    // has lines → refund_changed
 result<outcome> decide(const order&, const attach_receipt&, const given&);         // → receipt_attached
 result<outcome> decide(const order&, const complete_cancel&, const given&);        // has units left → cancel_completed
 
-// What the order's rules share.
+// Helpers for the order's rules.
 
 inline constexpr char unpaid_timer[] = "unpaid";
 

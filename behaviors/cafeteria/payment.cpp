@@ -19,7 +19,7 @@ result<outcome> decide(const payment& s, const approve_payment& c, const given& 
                                         status{payment_status::payment_approved});
 }
 
-// A canceled payment belongs to an order that did come to be; there is nothing of a failed chain in it.
+// A canceled payment belongs to a recorded order, not to a failed chain.
 result<outcome> decide(const payment& s, const void_payment&, const given& g) {
   return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled}, voided{true});
 }
@@ -28,7 +28,7 @@ result<outcome> decide(const payment& s, const cancel_payment&, const given& g) 
   return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled}, voided{false});
 }
 
-// A cancel that has overtaken it has taken back all that the payment had.
+// A cancel that overtook this command has already reversed the whole payment.
 result<outcome> decide(const payment& s, const adjust_payment& c, const given& g) {
   if (!g.exists || s.status == payment_status::payment_canceled || c.difference == 0) return nothing();
   return record_event<payment_adjusted>(s, c, amt{s.amt + c.difference}, adjustment{s.adjustment.value_or(0) + c.difference});

@@ -1,4 +1,4 @@
-// The payment of one order, under the order's number. It counts the amount as a sale before it stands.
+// The payment of one order, under the order's number. It counts the amount as a sale before it is approved.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -37,7 +37,7 @@ struct payment_approved : event<"PaymentApproved", payment_facts, day_of_month, 
 struct payment_canceled : event<"PaymentCanceled", payment_facts, voided, day_of_month, has_checkout, payment_details> {};
 struct payment_adjusted : event<"PaymentAdjusted", payment_facts, has_checkout, adjustment, difference> {};
 
-// state. What is hidden is for the ledger, and for the sale from which a cancel takes the amount.
+// state. The hidden fields serve the ledger, and identify the sale that a cancel reduces.
 
 struct payment : state<"payment", order_id, phone_number, amt, create_time, status<payment_status>, hidden<product_name>, hidden<qty>,
                        hidden<yyyymm>, voided, day_of_month, has_checkout, payment_details> {};
@@ -47,9 +47,9 @@ inline void evolve(payment& s, const payment_approved& e) { s = compose<payment>
 
 struct approve_payment
     : command<"approve_payment", order_id, phone_number, product_name, qty, amt, hidden<contact>, has_checkout, payment_details> {};
-/// The order's chain failed after this payment stood: as if it had never been.
+/// Undoes an approved payment whose order's chain failed.
 struct void_payment : command<"void_payment", order_id> {};
-/// The customer's cancel went through: the payment stays to be seen, as canceled.
+/// The customer's cancel succeeded. The payment stays visible as canceled.
 struct cancel_payment : command<"cancel_payment", order_id> {};
 struct adjust_payment : command<"adjust_payment", difference> {};
 

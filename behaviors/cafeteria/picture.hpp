@@ -5,7 +5,7 @@
 
 namespace crema::cafeteria {
 
-/// Nothing, unless it is a data URL of a JPEG, PNG or WebP in Base64. The image itself is not decoded.
+/// Returns nullopt unless it is a data URL of a JPEG, PNG or WebP in Base64. The image itself is not decoded.
 std::optional<std::string> as_image_url(std::string_view sent);
 
 struct data_url {

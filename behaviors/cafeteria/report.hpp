@@ -1,4 +1,4 @@
-// What the days brought: one row for each day and product, in each shard. The declaration adds them up by month, day and product.
+// Daily sales: one row for each day and product, in each shard. The declaration adds them up by month, day and product.
 //
 // An order with lines counts by its receipts, so a closed day never changes. The cancel of one without counts on the day of its order.
 #pragma once
@@ -12,7 +12,7 @@ namespace crema::cafeteria {
 inline constexpr std::string_view daily_sale_finder = "findByDayAndProductName";
 
 struct takings {
-  // Null in a sum that is not by them.
+  // Null in a sum that is not grouped by them.
   std::optional<std::string> yyyymm{};
   std::optional<calendar_date> day{};
   std::optional<std::string> product_name{};
@@ -33,7 +33,7 @@ struct takings {
   }
 };
 
-/// A finder tells a view a row, and not where it is.
+/// A finder returns a row without its number, so the row stores it.
 struct row_number {
   std::int64_t row_number = 0;
   static field_list fields() { return {field<&row_number::row_number>("rowNumber").hide()}; }

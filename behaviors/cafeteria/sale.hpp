@@ -1,7 +1,7 @@
-// The sale: the sum of one phone number's standing payments of one month. Found by that pair, not by a number.
+// The sale: the sum of one phone number's uncanceled payments of one month. Found by that pair, not by a number.
 //
-// It sees many orders and remembers none: the runtime lets each message take effect once, so counting needs no list.
-// Pure; called by the sale's entity, one message at a time.
+// It keeps no list of orders, because the runtime applies each message exactly once. Pure; called by the sale's entity, one message at a
+// time.
 #pragma once
 
 #include <limits>
@@ -20,7 +20,7 @@ struct sum_amt {
   static field_list fields() { return {amount<&sum_amt::sum_amt>("sumAmt").at_least(0)}; }
 };
 
-/// Orders that were ever counted, less those whose chain failed: with none left the sale is gone.
+/// The orders counted, minus those whose chain failed. At zero, the sale is archived.
 struct counted_orders {
   std::int64_t orders = 0;
   static field_list fields() { return {field<&counted_orders::orders>("orders").hide()}; }
@@ -36,13 +36,13 @@ struct sale : state<"sale", phone_number, yyyymm, sum_amt, counted_orders> {};
 void evolve(sale&, const sale_counted&);
 void evolve(sale&, const sale_uncounted&);
 
-// For a restore that finds two spellings of one phone number, and makes one sale of their two.
+// For a restore that finds two spellings of one phone number, and merges their sales.
 inline sale_counted restated(const sale& s, const sale_counted& e) { return compose<sale_counted>(e, sum_amt{s.sum_amt + e.amt}); }
 inline sale_uncounted restated(const sale& s, const sale_uncounted& e) { return compose<sale_uncounted>(e, sum_amt{s.sum_amt - e.amt}); }
 
 inline bool archived(const sale& s) { return s.orders == 0; }
 
-/// The text under which a sale is found: phone number, then month. The month's width is fixed, so no two pairs make one text.
+/// A sale's key: phone number, then month. The month has a fixed width, so keys are unambiguous.
 std::string sale_key(std::string_view phone_number, std::string_view yyyymm);
 
 struct count_sale : command<"count_sale", order_id, phone_number, product_name, yyyymm, amt> {};

@@ -22,7 +22,7 @@ std::optional<std::string> as_time_of_day(std::string_view sent) {
   return std::ranges::equal(sent, std::string_view("29:59"), fits) && sent < "24" ? std::optional<std::string>(sent) : std::nullopt;
 }
 
-// Amounts do not carry their currency: another one would give all that were recorded another value.
+// Amounts do not carry their currency, so changing it would change the value of all recorded amounts.
 result<outcome> decide(const shop& s, const set_up_shop& c, const given& g) {
   if (s.currency && !c.currency)
     return rejection::invalid("currency", "Field 'currency' is required once the shop has one; send \"" + *s.currency + "\" again.");

@@ -1,4 +1,4 @@
-// The shop as its manager has set it up. There is one. What it leaves out is as the settings shop.timeZone and shop.currency say.
+// The shop's configuration, a singleton. Missing values fall back to the settings shop.timeZone and shop.currency.
 //
 // Pure; called by the shop's entity, one message at a time.
 #pragma once
@@ -8,7 +8,7 @@
 
 namespace crema::cafeteria {
 
-/// Nothing, unless it is from "00:00" to "23:59".
+/// Returns nullopt unless it is from "00:00" to "23:59".
 std::optional<std::string> as_time_of_day(std::string_view sent);
 
 template <auto Member>
@@ -68,12 +68,12 @@ struct shop_facts {
 
 struct shop_set_up : event<"ShopSetUp", shop_facts> {};
 struct shop : state<"shop", shop_facts> {};
-/// Also where it was set up before.
+/// Also replaces an earlier configuration.
 struct set_up_shop : command<"set_up_shop", shop_facts> {};
 
 result<outcome> decide(const shop&, const set_up_shop&, const given&);  // → shop_set_up
 
-/// With its defaults while nobody has set it up.
+/// Returns the defaults if the shop is not set up.
 const shop_facts& shop_of(const given&);
 
 /// By its opening hours.
@@ -85,7 +85,7 @@ calendar_date business_day(const shop_facts&, const given&);
 /// Empty: neither the shop nor the settings name one.
 std::string currency_of_shop(const given&);
 
-/// The clock on the shop's wall.
+/// The shop's local time.
 timestamp time_in_shop(const given&);
 
 /// The day of that month which is nearest to a time: a sale stays in the month in which it was counted.

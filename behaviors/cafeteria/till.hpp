@@ -1,5 +1,5 @@
-// The till gives out receipt and pickup numbers, and keeps the open business day. There is one. Orders tell it what has happened and never
-// ask it, so no step of it is ever undone, and its numbers have no gaps (ADR 106).
+// The till allocates receipt and pickup numbers, and holds the open business day. It is a singleton. Orders send it durable messages and
+// never asks, so its steps are never undone and its numbers have no gaps (ADR 106).
 //
 // Pure; called by the till's entity, one message at a time.
 #pragma once
@@ -46,7 +46,7 @@ void evolve(till&, const unpaid_order_listed&);
 void evolve(till&, const open_order_unlisted&);
 void evolve(till&, const day_closed&);
 
-/// It brings the shop with it, since the till's shard may not have the change yet.
+/// Carries the shop's configuration, since the till's shard may not have the change yet.
 struct prepare_till : command<"prepare_till", shop_facts> {};
 /// Negative lines make a refund.
 struct issue_receipt : command<"issue_receipt", order_id, lines, tender, or_default<pickup>, or_default<reason>, order_count> {};

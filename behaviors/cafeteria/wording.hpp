@@ -1,4 +1,4 @@
-// Words for customers and staff, in their language. Pure.
+// Localized text for customers and staff. Pure.
 #pragma once
 
 #include <string>

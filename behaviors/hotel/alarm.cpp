@@ -17,7 +17,7 @@ std::string sentence(const message_to& receiver, booking_step step) {
 
 }  // namespace
 
-// Booking and payment both send these, so they may come in any order. One that comes early brings the steps before it along.
+// Booking and payment both send this command, so steps may arrive in any order. An early step also notifies the steps before it.
 result<outcome> decide(const alarm& s, const send_alarm& c, const given& g) {
   auto told = nothing();
   for (auto n = g.exists ? static_cast<int>(s.told_step) + 1 : 0; n <= static_cast<int>(c.told_step); ++n) {

@@ -1,5 +1,5 @@
-// What guest and host are told of a booking. One aggregate has all that one person is told of one booking, so that nothing comes twice
-// and everything comes in order. A view lists the single notifications.
+// Notifications about a booking to guest and host. One aggregate per booking and recipient deduplicates and orders them. A view lists the
+// individual notifications.
 //
 // Pure; called by the alarm's entity, one message at a time.
 #pragma once
@@ -21,7 +21,7 @@ struct message_text {
   static field_list fields() { return {field<&message_text::text>("text").length(0, 1000)}; }
 };
 
-/// What can be told of a booking, in the order in which it happens. A step never happens without those before it.
+/// The steps of a booking, in order. Each implies all earlier steps.
 enum class booking_step : std::uint8_t { booked, paid, canceled, refunded };
 constexpr auto texts(booking_step) { return one_of("Booked", "PayApproved", "BookCanceled", "PayCanceled"); }
 
@@ -46,7 +46,7 @@ struct send_alarm : command<"send_alarm", booking, book_id, message_to, told_ste
 /// One alarm for each booking and receiver.
 std::string alarm_key(const send_alarm&);
 
-result<outcome> decide(const alarm&, const send_alarm&, const given&);  // → notified, for each step up to this one that was not told yet
+result<outcome> decide(const alarm&, const send_alarm&, const given&);  // → notified, for each step up to this one that was not sent yet
 
 struct sent_notification : row<"sentNotification", alarm_facts> {};
 

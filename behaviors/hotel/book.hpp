@@ -1,4 +1,4 @@
-// The booking: a guest's stay in a room. It is recorded only once it is paid; canceled, it stays readable.
+// The booking: a guest's stay in a room. It is recorded only once it is paid; a canceled booking stays readable.
 //
 // Pure; called by the booking's entity, one message at a time.
 #pragma once

@@ -30,7 +30,7 @@ result<outcome> decide(const calendar& s, const reserve_stay& c, const given& g)
 }
 
 result<outcome> decide(const calendar& s, const release_stay& c, const given& g) {
-  const bool may_be_forgotten = c.end_date != calendar_date{} && is_over(c.end_date, g);  // the books count its release all the same
+  const bool may_be_forgotten = c.end_date != calendar_date{} && is_over(c.end_date, g);  // the books still count its release
   if (!has(s, c.booking) && !may_be_forgotten) return nothing();
   return record_event<stay_released>(c);
 }

@@ -1,5 +1,4 @@
-// The calendar of one room: which stays are taken. Asked while the setting hotel.rejectOverlaps is on, for stays that are not over, and
-// knows only those.
+// The reserved stays of one room. It is used only while hotel.rejectOverlaps is on, and only for stays that have not ended.
 //
 // Pure; called by the calendar's entity, one message at a time. Found by the room's number, which need not be a registered room's.
 #pragma once
@@ -12,7 +11,7 @@
 
 namespace crema::hotel {
 
-/// Stays to come. They do not overlap, so this is more than four years of them.
+/// The limit on future stays. They do not overlap, so it covers more than four years.
 inline constexpr std::size_t stays_max = 1500;
 
 struct stay : facts<start_date, end_date, booking> {};
@@ -23,7 +22,7 @@ struct stays {
   static field_list fields() { return {field<&stays::stays>("stays").items(0, stays_max).means("The booked stays, ordered by arrival.")}; }
 };
 
-/// What was over on this day is forgotten.
+/// Stays that had ended by this day are removed.
 struct reserved_on {
   calendar_date reserved_on{};
   static field_list fields() { return {field<&reserved_on::reserved_on>("reservedOn").hide()}; }

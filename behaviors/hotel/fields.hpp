@@ -1,7 +1,7 @@
-// The hotel's fields with their limits: each is written here, and named by whatever carries it.
+// The hotel's fields and their limits. Each is defined once, and composed into records.
 //
-// A booking's payment and its row in mypages carry the booking's own number. `bookId` is what the guest's side calls the booking:
-// its number where the caller sent none.
+// A booking's payment and its row in mypages carry the booking's own number. `bookId` is the client's id for the booking, and defaults to
+// that number.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ namespace crema::hotel {
 
 namespace {
 
-// "guest 10", or "guest" where nobody said which. The booking's number is that of its payment, too.
+// "guest 10", or "guest" without an id. A booking and its payment have the same number.
 template <class Who>
 auto tell(std::string role, Who who, booking_step step) {
   return [=](const auto& e, const event_meta& m) {
@@ -85,7 +85,7 @@ system_declaration hotel() {
       .lets("guest", {"read"})
       .lets("host", {"read"});
 
-  // Who tells whom.
+  // Policies.
   s.whenever<book_canceled>().tell<cancel_payment>();
   s.whenever<book_canceled>().when(&book_canceled::in_calendar).tell<release_stay>(number_as<booking>);
 
@@ -94,7 +94,7 @@ system_declaration hotel() {
   s.whenever<book_canceled>().tell<send_alarm>(tell_guest(booking_step::canceled));
   s.whenever<payment_canceled>().unless(&payment_canceled::voided).tell<send_alarm>(tell_guest(booking_step::refunded));
 
-  // What must agree, booking by booking.
+  // Consistency checks, per booking.
   s.book("payments", "Each valid booking has a payment.")
       .left("bookings", adds<booked>, takes<book_canceled>)
       .right("payments", adds<payment_approved>, takes<payment_canceled>);
@@ -108,12 +108,12 @@ system_declaration hotel() {
       .left("bookings", adds<booked>(&in_calendar::in_calendar), takes<book_canceled>(&in_calendar::in_calendar))
       .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, takes<stay_released>);
 
-  // What people are told.
+  // Notifications.
   s.whenever<notified>().notify("alarm", [](const notified& e) {
     return notification{e.to, e.text, "booking", e.booking, std::string(literal_of(e.told_step)), "en"};
   });
 
-  // What people look at.
+  // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
       .takes<booked, book_canceled, payment_approved, payment_canceled>()
       .finder("findByGuestId", &mypage::guest_id)

@@ -1,4 +1,4 @@
-// Hotel booking: a booking and its payment in one synchronous chain; what guest and host are told and see in its own time.
+// Hotel booking. A booking and its payment form one synchronous chain; notifications and views are asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -1,4 +1,4 @@
-// What guest and host look at: one row a booking, under the booking's number.
+// The view for guest and host: one row per booking, under the booking's number.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -7,7 +7,7 @@
 
 namespace crema::hotel {
 
-/// How far the booking and its payment have come.
+/// The status of the booking and its payment.
 struct progress {
   std::optional<book_status> book{};
   std::optional<pay_status> pay{};

@@ -1,4 +1,4 @@
-// The payment of one booking, under the booking's number: a step of the booking's chain, taken back when the booking is canceled.
+// The payment of one booking, under the booking's number: a step of the booking's chain, reversed when the booking is canceled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -19,12 +19,12 @@ struct payment_canceled : event<"PaymentCanceled", pay_facts> {};
 struct payment : state<"payment", pay_facts> {};
 
 struct approve_payment : command<"approve_payment", paid_stay> {};
-/// Takes back the payment of a booking that failed.
+/// Undoes the payment of a booking that failed.
 struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → payment_approved
-result<outcome> decide(const payment&, const void_payment&, const given&);     // PayApproved → payment_canceled, as if it had never been
+result<outcome> decide(const payment&, const void_payment&, const given&);     // PayApproved → payment_canceled, and voided
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PayApproved → payment_canceled
 
 }  // namespace crema::hotel

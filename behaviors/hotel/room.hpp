@@ -18,7 +18,7 @@ struct room_name {
   static field_list fields() { return {field<&room_name::name>("name").length(0, 100)}; }
 };
 
-/// Also where the setting hotel.requireRoom is off: the booking takes its price from the room.
+/// Applies even if hotel.requireRoom is off, because the booking takes its price from the room.
 struct must_be_registered {
   bool must_be_registered = false;
   static field_list fields() { return {field<&must_be_registered::must_be_registered>("mustBeRegistered")}; }
@@ -33,7 +33,7 @@ struct room : state<"room", room_facts> {};
 
 struct register_room : command<"register_room", price, host_id, room_name> {};
 struct remove_room : command<"remove_room"> {};
-/// Asked by a booking, which wants to know whether the room can be booked, and whose it is. Changes nothing.
+/// A booking's read-only ask: whether the room can be booked, and who its host is.
 struct check_room : command<"check_room", must_be_registered> {};
 
 result<outcome> decide(const room&, const register_room&, const given&);  // nothing → room_registered

@@ -1,4 +1,4 @@
-// The fields of the pre-reservation with their limits: each is written here, and named by whatever carries it.
+// The pre-reservation's fields and their limits. Each is defined once, and composed into records.
 //
 // Payment and receipt carry the reservation's number.
 #pragma once
@@ -14,7 +14,7 @@ namespace crema::preorder {
 
 inline constexpr std::int64_t price_max = 1'000'000'000'000;
 
-/// "1234-5678-9012-1234", with or without dashes and blanks → "1234-****-****-1234". Nothing where it is no card number.
+/// "1234-5678-9012-1234", with or without dashes and blanks → "1234-****-****-1234". Returns nullopt for other input.
 std::optional<std::string> masked_card(std::string_view sent);
 
 struct reservation_id {
@@ -50,7 +50,7 @@ struct product {
   }
 };
 
-/// Masked as it comes in: nothing behind the front door ever has the whole number.
+/// Masked during parsing, so no code behind the HTTP API sees the full number.
 struct card_no {
   std::optional<std::string> card_no{};
   static field_list fields() {

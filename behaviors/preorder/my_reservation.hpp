@@ -1,4 +1,4 @@
-// What the user looks at: one row a reservation, under its number, with its payment and receipt. Cancelled ones stay.
+// The user's view: one row per reservation, under its number, with its payment and receipt. Cancelled ones stay.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -14,7 +14,7 @@ struct row_numbers {
   static field_list fields() { return {field<&row_numbers::payment_id>("paymentId"), field<&row_numbers::receipt_id>("receiptId")}; }
 };
 
-/// How far the reservation, its payment and its receipt have come.
+/// The status of the reservation, its payment and its receipt.
 struct progress {
   std::string status{};
   std::optional<payment_status> payment{};

@@ -1,4 +1,4 @@
-// The payment of one reservation, under the reservation's number: a step of its chain, gone when the reservation is cancelled.
+// The payment of one reservation, under the reservation's number: a step of its chain, archived when the reservation is cancelled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -21,12 +21,12 @@ struct payment : state<"payment", payment_facts> {};
 inline bool archived(const payment& s) { return s.status == payment_status::cancelled; }
 
 struct pay_reservation : command<"pay_reservation", reservation_id, user_id, product, card_no> {};
-/// Takes back the payment of a reservation that failed.
+/// Undoes the payment of a reservation that failed.
 struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
 result<outcome> decide(const payment&, const pay_reservation&, const given&);  // nothing → payment_created
-result<outcome> decide(const payment&, const void_payment&, const given&);     // paid → payment_cancelled, as if it had never been
+result<outcome> decide(const payment&, const void_payment&, const given&);     // paid → payment_cancelled, and voided
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // paid → payment_cancelled
 
 }  // namespace crema::preorder

@@ -1,4 +1,4 @@
-// What the shop sells. A customer's reservation takes its name and price from here. pages/reserve.tsx shows the same list.
+// The product list. A customer's reservation takes its name and price from here. pages/reserve.tsx shows the same list.
 #pragma once
 
 #include <array>

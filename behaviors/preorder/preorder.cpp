@@ -38,7 +38,7 @@ system_declaration preorder() {
 
   s.context("myreservation");
 
-  // Who tells whom.
+  // Policies.
   s.whenever<reservation_cancelled>().unless(&reservation_cancelled::unpaid).tell<cancel_payment>();
 
   s.whenever<payment_created>().tell<issue_receipt>([](const payment_created& e, const event_meta& m) {
@@ -46,7 +46,7 @@ system_declaration preorder() {
   });
   s.whenever<payment_cancelled>().unless(&payment_cancelled::voided).tell<cancel_receipt>();
 
-  // What must agree, reservation by reservation.
+  // Consistency checks, per reservation.
   s.book("payments", "Each valid reservation has a payment.")
       .left("reservations", adds<reservation_created>, takes<reservation_cancelled>)
       .right("payments", adds<payment_created>, takes<payment_cancelled>);
@@ -55,7 +55,7 @@ system_declaration preorder() {
       .left("payments", adds<payment_created>, takes<payment_cancelled>)
       .right("receipts", adds<receipt_created>, takes<receipt_cancelled>);
 
-  // What people look at.
+  // Views.
   s.view<my_reservation>("myreservation", "myReservation", "myReservations")
       .takes<reservation_created, reservation_cancelled, payment_created, payment_cancelled, receipt_created, receipt_cancelled>()
       .finder("findByUserId", &my_reservation::user_id)

@@ -1,4 +1,4 @@
-// Smartphone pre-reservation: a reservation and its payment in one synchronous chain; the receipt and the view in their own time.
+// Smartphone pre-reservation. A reservation and its payment form one synchronous chain; the receipt and the view are asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

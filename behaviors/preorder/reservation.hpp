@@ -1,4 +1,4 @@
-// The pre-reservation of a smartphone: it stands with its payment or not at all. One that failed is history, but no longer there.
+// The pre-reservation of a smartphone, atomic with its payment. A failed reservation is archived, and keeps its events.
 //
 // Pure; called by the reservation's entity, one message at a time.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace crema::preorder {
 
-/// What the caller calls it, until it is cancelled.
+/// The status that the client sent, until the reservation is cancelled.
 struct reservation_status {
   std::string status{};
   static field_list fields() { return {field<&reservation_status::status>("status").length(1, 50)}; }
@@ -18,7 +18,7 @@ inline constexpr std::string_view reservation_cancelled_status = "reservation_ca
 
 struct cancel_notes {
   bool cancelled = false;
-  bool unpaid = false;  ///< cancelled because its payment failed: there is no payment to take back
+  bool unpaid = false;  ///< cancelled because its payment failed: there is no payment to reverse
   static field_list fields() {
     return {field<&cancel_notes::cancelled>("cancelled").hide(), field<&cancel_notes::unpaid>("unpaid").hide()};
   }

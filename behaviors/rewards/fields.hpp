@@ -1,4 +1,4 @@
-// The fields of the rewards: each is written here, and named by whatever carries it.
+// The rewards system's fields. Each is defined once, and composed into records.
 //
 // Everything that comes from a mission carries the mission's number: reward 11, wallet 11 and gift 11 belong to mission 11.
 #pragma once

@@ -1,4 +1,4 @@
-// The gift that a wallet is exchanged for: handed out in one step with the wallet, taken back if that step fails.
+// The gift for which a wallet is exchanged. It is issued in the wallet's chain, and returned if that chain fails.
 //
 // Pure; called by the gift's entity, one message at a time.
 #pragma once
@@ -16,7 +16,7 @@ using gift_facts = facts<wallet_id, status<gift_status>>;
 struct gift_exchanged : event<"GiftExchanged", gift_facts> {};
 struct gift_returned : event<"GiftReturned", gift_facts> {};
 
-/// Of an exchange that failed: not in the collection.
+/// Set if the exchange failed. The gift is then archived.
 struct returned {
   bool returned = false;
   static field_list fields() { return {field<&returned::returned>("returned").hide()}; }
@@ -30,7 +30,7 @@ inline void evolve(gift& s, const gift_returned& e) { s = compose<gift>(e, retur
 inline bool archived(const gift& s) { return s.returned; }
 
 struct exchange_gift : command<"exchange_gift", wallet_id> {};
-/// Takes back the gift of an exchange that failed.
+/// Returns the gift of an exchange that failed.
 struct return_gift : command<"return_gift"> {};
 
 result<outcome> decide(const gift&, const exchange_gift&, const given&);  // nothing → gift_exchanged

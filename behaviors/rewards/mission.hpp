@@ -1,4 +1,4 @@
-// The mission that a customer achieved. It stands whatever happens to the others; its reward follows.
+// The mission that a customer achieved. It depends on no other context; its reward follows asynchronously.
 //
 // Pure; called by the mission's entity, one message at a time.
 #pragma once

@@ -1,4 +1,4 @@
-// What the customer looks at: one row a mission, under the mission's number, to which the reward, the wallet and the gift are added.
+// The customer's view: one row per mission, under the mission's number, to which the reward, the wallet and the gift are added.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -9,7 +9,7 @@
 
 namespace crema::rewards {
 
-/// How far the mission, and what came of it, have come.
+/// The progress from mission to gift.
 struct progress {
   std::optional<std::int64_t> gift_id{};
   mission_status mission{};

@@ -41,12 +41,12 @@ system_declaration rewards() {
 
   s.context("mypage");
 
-  // Who tells whom.
+  // Policies.
   s.whenever<mission_achieved>().tell<allocate_reward>(number_as<mission_id>);
   s.whenever<reward_allocated>().tell<create_wallet>(number_as<reward_id>).tell<reward_mission>(number_as<reward_id>);
   s.whenever<wallet_exchanged>().tell<exchange_reward>();
 
-  // What must agree, mission by mission.
+  // Consistency checks, per mission.
   s.book("rewards", "Each mission that was achieved has its reward.")
       .left("missions", adds<mission_achieved>)
       .right("rewards", adds<reward_allocated>);
@@ -59,7 +59,7 @@ system_declaration rewards() {
       .left("exchanged", adds<wallet_exchanged>)
       .right("gifts", adds<gift_exchanged>, takes<gift_returned>);
 
-  // What people look at.
+  // Views.
   s.view<mypage>("mypage", "mypage", "mypages")
       .takes<mission_achieved, reward_allocated, reward_exchanged, wallet_created, wallet_exchanged, gift_exchanged>()
       .finder("findByMissionId", &mypage::mission_id)

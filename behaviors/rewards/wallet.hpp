@@ -1,4 +1,4 @@
-// The wallet: a reward that its customer has not exchanged for a gift yet. The exchange is one step with the gift: both or neither.
+// The wallet: a reward that its customer has not exchanged for a gift yet. The exchange is atomic with the gift.
 //
 // Pure; called by the wallet's entity, one message at a time.
 #pragma once

@@ -30,7 +30,7 @@ clustered_door::clustered_door(door_parts parts)
                                [&host = parts_.host] { return host.reachable(); }, parts_.send_request})),
       faults_(std::make_shared<node_faults>(fault_parts_of(parts_))) {}
 
-// A subscriber is woken once the leader tells of more.
+// A subscriber is woken once the leader reports new events.
 event_page clustered_door::events(const event_query& query) const {
   if (is_elsewhere() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
   return parts_.queries.events(query);
@@ -58,8 +58,7 @@ std::shared_ptr<shard_door> clustered_door::leader_here() const {
   return here;
 }
 
-// It can serve, by itself or by another. While the lead moves, requests wait for the next leader: that is so at all nodes, and no reason
-// to go to another one.
+// Ready if it can serve locally or by forwarding. During a leader change, requests wait on every node, so switching nodes would not help.
 bool clustered_door::ready() const noexcept {
   if (!parts_.host.takes_requests()) return false;
   const auto leader = desk_->leader();

@@ -1,11 +1,10 @@
-// The front door of a system that many nodes run: any of them answers, whichever leads.
+// The system facade in a cluster: any node can serve any request.
 //
-// Queries are answered here, from this node's copy of the state, once that has everything that was acknowledged before
-// (await_linearizable). A node without a copy asks the leader.
+// Queries read the local replica once it has applied all previously acknowledged changes (await_linearizable). A node without a replica
+// asks the leader.
 //
-// Commands go to the leader: to the node that runs in this process, or over a link to the door of another one. Where nobody leads, or the
-// leader is lost, they wait here for the next one, up to their deadline. A command that leaves this process has a key, its caller's or one
-// of its own: so it is carried out once, however often it is sent.
+// Commands go to the leader, in this process or over a peer connection. While there is no leader, they wait until their deadline. A
+// forwarded command always has an idempotency key, the caller's or a generated one, so it executes once however often it is sent.
 //
 // Thread-safe.
 #pragma once
@@ -32,42 +31,42 @@
 
 namespace crema::cluster {
 
-/// The node's part in the shard, as its door needs it: shard_host.
+/// The interface that the facade needs from shard_host.
 class door_host {
  public:
   virtual ~door_host() = default;
 
-  /// Other nodes.
+  /// The other nodes that are reachable.
   virtual std::vector<std::string> reachable() const = 0;
-  /// It has a copy or needs none, and is not drained.
+  /// Whether the node has a replica or needs none, and is not drained.
   virtual bool takes_requests() const = 0;
-  /// Also while that hands over, or starts its actors.
+  /// Also true while the leader transfers leadership or starts its actors.
   virtual bool knows_leader() const = 0;
-  /// Calls `go` once the state here has everything that was acknowledged before this call; or says why it cannot. Perhaps at once.
+  /// Calls `go` once the local state has all changes acknowledged before this call, or with a rejection. May call it synchronously.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) = 0;
-  /// For how long the state here may lack what others were told, at the most.
+  /// An upper bound on the staleness of the local state.
   virtual std::int64_t lag_ms() noexcept = 0;
-  /// `wake` is called whenever the state has come further.
+  /// `wake` is called whenever the state advances.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
   /// The id of the data's history; empty: the first leader has not made it yet.
   virtual std::string history() const = 0;
-  /// Of the journal, as the leader has told a node without a replica.
+  /// The journal's next sequence, as the leader reported it to a node without a replica.
   virtual std::uint64_t told_next_sequence() const noexcept = 0;
   /// The cluster as this node knows it: docs/cluster.md.
   virtual nlohmann::json status() const = 0;
-  /// Where this node leads.
+  /// Leader only.
   virtual void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) = 0;
 };
 
-/// What a door is made of; all of it outlives the door.
+/// The facade's dependencies, which must outlive it.
 struct door_parts {
   const system_declaration& system;
   const actors::stored_queries& queries;
   const actors::clock& time;
   door_host& host;
   std::string node;           ///< this one's name
-  std::uint64_t seed = 0;     ///< random: of the keys that the door gives to commands
-  command_desk::sender send;  ///< to the desk of another node. What is lost is sent again
+  std::uint64_t seed = 0;     ///< random: for generated idempotency keys
+  command_desk::sender send;  ///< to another node's forwarder; lost messages are resent
   std::function<bool(const std::string& node, std::string message)> send_request;  ///< as node_requests has it
   node_faults::parts faults;
   std::function<void(const backup_request& wanted, std::function<void(std::optional<rejection>)> done)> backup;  ///< of the state here
@@ -82,7 +81,7 @@ class clustered_door final : public shard_door {
  public:
   explicit clustered_door(door_parts parts);
 
-  /// Told of leaders, of messages from other doors, and of time.
+  /// The command forwarder. It must receive leader changes, peer messages and ticks.
   const std::shared_ptr<command_desk>& desk() const noexcept { return desk_; }
   const std::shared_ptr<node_requests>& requests() const noexcept { return requests_; }
   const std::shared_ptr<node_faults>& faults_between_nodes() const noexcept { return faults_; }
@@ -115,7 +114,7 @@ class clustered_door final : public shard_door {
   bool live() const noexcept override;
   nlohmann::json health() const override;
   nlohmann::json cluster_status() const override { return parts_.host.status(); }
-  /// Of what only the leader's actors know, elsewhere: query_refused, which says where to ask.
+  /// For a report that needs the leader's actors, other nodes throw query_refused, which names the node to ask.
   nlohmann::json inspect(std::string_view report) const override { return leader_here()->inspect(report); }
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
   std::string metrics() const override { return parts_.metrics(); }

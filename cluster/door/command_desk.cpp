@@ -71,7 +71,7 @@ void command_desk::set_leader(leadership now) {
   for (const auto number : numbers) pass_on(number);
 }
 
-// One after the other, so that they lie side by side on disk: random ones would each change a page of their own, on every replica.
+// Sequential, so that keys are adjacent on disk. Random keys would each dirty a separate page on every replica.
 idempotency_key command_desk::key_of(std::uint64_t number) const {
   idempotency_key k;
   for (std::size_t b = 0; b < 8; ++b) {

@@ -1,11 +1,11 @@
-// Commands that wait for the leader's answer, also while the lead moves. Part of a clustered door, and outlives it where a leader still
-// works on something.
+// The command forwarder: holds commands until the leader responds, also across leader changes. Part of the clustered facade, which it
+// outlives while a leader still handles a command.
 //
 // A command may be sent several times, and a refusal must hold for all of these attempts (docs/adr/0082). Each attempt names a term, and
 // only that term's leader takes it. That leader handles it once (client_sessions.hpp), and first looks up its idempotency key. So its
 // refusal covers all earlier terms. The caller gets a refusal only if it answers the latest attempt.
 //
-// Thread-safe. Calls nobody while it holds its lock.
+// Thread-safe. Runs no callbacks under its lock.
 #pragma once
 
 #include <cstdint>
@@ -28,17 +28,17 @@ namespace crema::cluster {
 struct leadership {
   std::uint64_t term = 0;
   std::string node;                  ///< its name; empty: none is known
-  std::shared_ptr<shard_door> here;  ///< it is this one, and its actors run
+  std::shared_ptr<shard_door> here;  ///< set if this node leads and its actors run
 
-  /// False also where its lead ends in that term, and nobody has the next one yet.
+  /// Also false if this node's leadership in that term is ending and no later term has begun.
   bool leads_here_in(std::uint64_t t) const noexcept { return here != nullptr && term == t; }
-  /// Its journal fails a moment before the end of its lead is known here. What it refuses then is for the next one.
+  /// The journal fails shortly before the loss of leadership is known here. Commands rejected in between go to the next leader.
   bool works_here_in(std::uint64_t t) const noexcept { return leads_here_in(t) && here->live(); }
 };
 
 /// The answer to a command that no leader has answered. `progress`: of its attempts.
 rejection without_leader(std::string_view cause, completion progress);
-/// Before this node has tried it. A request with an idempotency key may repeat one that was carried out.
+/// The completion before this node's first attempt. A request with an idempotency key may repeat one that was carried out.
 inline completion progress_before(const command_request& r) noexcept { return r.idempotency ? completion::unknown : completion::not_done; }
 
 class command_desk : public std::enable_shared_from_this<command_desk> {
@@ -47,19 +47,19 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   command_desk(const system_declaration& system, const actors::clock& time, std::uint64_t seed, sender send);
 
   void ask(command_request request, answer_handler on_answer);
-  /// Commands that wait go there.
+  /// Sends waiting commands to the new leader.
   void set_leader(leadership now);
   leadership leader() const;
   bool has_had_leader() const;
-  /// No longer ago than a hand-over or an election takes.
+  /// Whether the leader was lost within the time that a transfer or an election takes.
   bool has_just_lost_leader() const;
   /// The node in this process works on a command that has no key, and so cannot be sent to the next leader.
   bool has_commands_here() const;
-  /// The node that led here is gone, and with it whatever it did not answer.
+  /// The local leader's actors have stopped, and will not answer outstanding commands.
   void node_ended();
-  /// From the desk of another node. Throws decode_error.
+  /// Handles a message from another node's forwarder. Throws decode_error.
   void receive(const std::string& node, std::string_view message);
-  /// Now and then: ends what is too late, and sends again what may be lost.
+  /// Call periodically: expires overdue commands, and resends those that may be lost.
   void tick();
 
  private:
@@ -85,7 +85,7 @@ class command_desk : public std::enable_shared_from_this<command_desk> {
   const type_catalog types_;
   const actors::clock& time_;
   const sender send_;
-  const std::uint64_t life_;  // random: no other desk has it
+  const std::uint64_t life_;  // random session id of this forwarder
   mutable std::mutex mutex_;
   leadership leader_;
   std::optional<std::int64_t> lost_leader_ms_;  // the last time

@@ -1,5 +1,5 @@
-// What goes to a shard's leader, and comes back from it: commands, queries, and messages of other shards. Format: docs/formats/links.md.
-// Their senders match answers to them with open_requests.
+// Messages to and from a shard's leader: commands, queries, and messages of other shards. Format: docs/formats/links.md. Their senders
+// match answers to them with open_requests.
 //
 // The bytes come from a peer: decoding throws decode_error and touches nothing else.
 #pragma once
@@ -24,7 +24,7 @@ namespace crema::cluster {
 template <class Request>
 class open_requests {
  public:
-  /// `seed`: random. Numbers begin there, so an answer to what this node asked in an earlier life is nobody's.
+  /// `seed`: random. Numbers start there, so a response to a request from before a restart matches nothing.
   explicit open_requests(std::uint64_t seed) : last_number_(seed & ~(std::uint64_t{1} << 63U)), oldest_(last_number_) {}
 
   std::uint64_t add(Request r) { return all_.emplace(++last_number_, std::move(r)).first->first; }
@@ -33,7 +33,7 @@ class open_requests {
     const auto at = all_.find(number);
     return at == all_.end() ? nullptr : &at->second;
   }
-  /// One that is there.
+  /// The request must exist.
   Request take(std::uint64_t number) { return std::move(all_.extract(number).mapped()); }
 
   /// No open request has a lower number.
@@ -64,7 +64,7 @@ struct forwarded_command {
   command_id id;
   std::uint64_t term = 0;         ///< only the leader of this term may carry it out
   std::uint64_t oldest_open = 0;  ///< as client_sessions has it
-  command_request request;        ///< its time limit is what is left of it
+  command_request request;        ///< with its remaining time limit
   stored_id context{};            ///< sent in place of the index that the request has
   std::string unreadable{};       ///< why the request could not be decoded; empty: it was
 };

@@ -1,8 +1,8 @@
-// Faults between the nodes of a cluster, injected on purpose: a link that loses, delays or carries nothing, a node that pauses, a leader
-// that steps down. docs/faults.md. Those within a node are the actors' (actors/runtime/faults.hpp).
+// Fault injection between cluster nodes: lossy, slow or cut peer connections, paused nodes, and leaders that step down. docs/faults.md. For
+// faults within a node, see actors/runtime/faults.hpp.
 //
-// The node that is asked tells all others, and each does its own part. A fault that may cut a node off from the operator ends
-// by itself. A zombie ends with its process, so other nodes list it only while it keeps announcing itself. Thread-safe.
+// The node that receives the request broadcasts it, and each node applies its own part. A fault that could isolate a node from the operator
+// expires automatically. A zombie fault ends with its process, so other nodes list it only while it is announced. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -24,10 +24,10 @@
 namespace crema::cluster {
 
 enum class node_fault_kind : std::uint8_t {
-  cut,        ///< the link carries nothing
+  cut,        ///< the connection carries nothing
   drop,       ///< it loses some messages
   delay,      ///< it takes longer
-  pause,      ///< the node's process stands still
+  pause,      ///< the node's process is suspended
   step_down,  ///< the leader hands over, once
   kill,       ///< the node's process is killed
   zombie      ///< its liveness fails while everything runs
@@ -67,16 +67,16 @@ class node_faults final : public node_fault_port {
   /// Whether this node's liveness is to fail.
   bool is_zombie();
 
-  /// What another node was asked. Throws decode_error.
+  /// Handles a fault request that another node has broadcast. Throws decode_error.
   void receive(const std::string& message);
-  /// Now and then: ends what has lasted long enough.
+  /// Call periodically: removes expired faults.
   void tick();
 
  private:
   struct fault {
     std::uint64_t id = 0;
     node_fault_request asked;
-    std::string from, to;  ///< a link's; of a node's fault, `to` is the node
+    std::string from, to;  ///< ends of a connection; for a node fault, `to` is the node
     std::int64_t ends_ms = 0;
   };
   result<fault> understand(const nlohmann::json& fields) const;

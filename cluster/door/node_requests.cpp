@@ -10,9 +10,9 @@ namespace {
 // FROZEN. A request for the leader is answered by no other node: that says not_leading.
 enum class request_kind : std::uint8_t { request = 1, request_for_leader = 2, answer = 3, not_leading = 4 };
 
-// To stop a context takes as long as what is in flight there.
+// Stopping a context waits for its work in flight.
 constexpr std::int64_t leader_limit_ms = 120'000, each_limit_ms = 2'000;
-constexpr std::int64_t without_leader_ms = 5'000;  // of the time above, for which it waits for somebody to lead
+constexpr std::int64_t without_leader_ms = 5'000;  // the part of that time spent waiting for a leader
 
 rejection lost(const std::string& node) {
   if (node.empty()) return rejection::stopped("Only the leader has this information, and no leader can be reached; try again.");
@@ -97,10 +97,10 @@ void node_requests::answer(const std::string& node, std::uint64_t number, bool f
     if (const auto self = weak.lock()) (void)self->parts_.send(node, encode(request_kind::answer, number, a));
   };
   const std::lock_guard lock(handler_mutex_);
-  if (handler_) handler_(std::move(asked), reply);  // else it is about to end, and its link will tell
+  if (handler_) handler_(std::move(asked), reply);  // else the node is stopping, and the peer will see the disconnect
 }
 
-// Nobody has got it. What is for the leader may reach the next one; a node that cannot be reached has no answer.
+// The request was not delivered. One for the leader may go to the next leader; an unreachable node gives no response.
 void node_requests::keep_unsent(std::uint64_t number) {
   const std::lock_guard lock(mutex_);
   auto* const w = waiting_.find(number);

@@ -1,9 +1,9 @@
-// Operators' requests that other nodes answer, and those of other nodes that this one answers. Part of a clustered door.
+// Forwards operator requests to other nodes, and serves the requests that they forward. Part of the clustered facade.
 //
-// What is for the leader waits for one, and for the next one where it came to a node that leads no longer. What is lost on its way is sent
-// again where it only reads; else nobody knows whether it was carried out, and the caller is told so.
+// A request for the leader waits until there is one, and is retried if it reached a former leader. A lost request is resent only if it is
+// read-only. Otherwise the caller learns that the outcome is unknown.
 //
-// Thread-safe. Calls nobody while it holds a lock, but for the handler of answer_by().
+// Thread-safe. Runs no callbacks under a lock, except the handler of answer_by().
 #pragma once
 
 #include <atomic>
@@ -45,9 +45,9 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
 
   /// Throws decode_error.
   void receive(const std::string& node, std::string_view message);
-  /// What this node had not answered is lost.
+  /// Treats the outstanding requests to `node` as lost.
   void lose(const std::string& node);
-  /// Now and then: ends what is too late.
+  /// Call periodically: expires overdue requests.
   void tick();
 
  private:

@@ -1,4 +1,4 @@
-// Both ends of the questions about a shard: the server answers them from a replica, the calls bring them there, and the reader asks them.
+// Remote reads of a shard: shard_reader issues requests, shard_calls transports them, and shard_server answers them from a replica.
 #include "cluster/door/shard_reader.hpp"
 
 #include <algorithm>
@@ -44,11 +44,11 @@ enum class question : std::uint8_t {
 
 enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
 
-// Called once, on any thread. Must not wait: it may be the one that brings all answers.
+// Called once, on any thread. Must not block, since that may be the thread that delivers all responses.
 using reply = std::function<void(result<std::string>)>;
 
 constexpr std::int64_t ask_again_after_ms = 1000;
-constexpr std::size_t server_threads = 2;  // so that one long sort keeps nobody else waiting
+constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
 constexpr std::uint64_t answer_bytes_max = 1U << 20U, commits_bytes_max = 4U << 20U;
 constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
 constexpr std::int64_t copy_forgotten_ms = 30'000;
@@ -91,9 +91,9 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
 
 }  // namespace
 
-// Answers questions from this node's replica, once that has everything that was acknowledged before.
+// Serves requests from the local replica, once it has all previously acknowledged changes.
 //
-// Thread-safe. What is as quick as reading one row is answered at once. For the rest it has two threads, which begin with the first need.
+// Thread-safe. Requests as cheap as a row read are served inline. The others use two threads, started on first use.
 class shard_server {
  public:
   explicit shard_server(const shard_reader::parts& p)
@@ -103,11 +103,11 @@ class shard_server {
         name_(p.seed),
         queries_(replica_.system, replica_.state, p.sort_rows_max),
         directory_(p.directory) {
-    std::filesystem::remove_all(directory_);  // of an earlier life
+    std::filesystem::remove_all(directory_);  // left by an earlier run
     for (auto& worker : workers_) worker = env_.make_loop(blocking::yes, [this] { return work(); });
   }
 
-  /// Throws decode_error. What it refuses as `stopped` is to be asked again, of the node that has a replica then.
+  /// Throws decode_error. A request rejected as `stopped` should be retried on a node that has a replica.
   void serve(std::string_view asked, reply done) {
     const auto what = static_cast<question>(wire::reader(asked).byte());
     if (!replica_.is_there()) return done(has_no_replica());
@@ -233,7 +233,7 @@ class shard_server {
     return out;
   }
 
-  // A node that asks for what is behind its end has all of it.
+  // A read past the end means that the node has the whole copy.
   result<std::string> piece_of(wire::reader& in) {
     const auto backup = in.fixed64(), made_by = in.fixed64(), offset = in.varint();
     std::ifstream file(directory_ / std::to_string(backup) / storage::data_file_name, std::ios::binary);
@@ -293,12 +293,11 @@ class shard_server {
   std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
 
-// Brings questions to a node that has a replica, and their answers back. They change nothing, and so may be sent again.
+// Sends requests to a node that has a replica, and matches the responses. Requests are read-only, so they can be resent.
 //
-// Questions for rows go together: while one is under way, the next ones wait for its answer, or for the next tick (as by Nagle's
-// algorithm).
+// Row requests are batched as in Nagle's algorithm: while one is in flight, later ones wait for its response or the next tick.
 //
-// Thread-safe. Calls nobody while it holds its lock.
+// Thread-safe. Runs no callbacks under its lock.
 class shard_calls {
  public:
   shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), server_(server), waiting_(p.seed) {}
@@ -367,10 +366,10 @@ class shard_calls {
     std::string asked;
     reply done;
     std::int64_t deadline_ms = 0, sent_ms = 0;
-    std::string sent_to;  // empty: nobody has it
+    std::string sent_to;  // empty: not sent
   };
 
-  // Empty: nobody.
+  // Empty if no node is available.
   std::string whom_to_ask() const { return parts_.replica.is_there() ? parts_.node : parts_.leader(); }
 
   void pass_on(std::uint64_t number, const std::string& to, const std::string& asked) {
@@ -648,7 +647,7 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   const auto piece_at = [&](std::uint64_t offset) { return call(question::piece, std::string(made_by) + encode(offset)); };
   storage::replace_file(file, {});  // so that it is private
   std::ofstream out(file, std::ios::binary);
-  constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // a commit beside it never waits for more than that
+  constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // bounds the delay of concurrent commits
   for (std::uint64_t have = 0, synced = 0; have < bytes;) {
     const auto piece = piece_at(have);
     if (piece.empty()) throw storage::storage_error(storage_errc::stopped, "Another node could not read its copy to the end; try again.");

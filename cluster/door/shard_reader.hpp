@@ -1,9 +1,9 @@
-// A shard's state for this node's readers, wherever it is: the replica here, or else that of the node that leads the shard (ADR 80).
+// Reads a shard's state from the local replica or, if there is none, from the shard's leader (ADR 80).
 //
-// What is asked of another node is linearizable. A caller of the store's port waits for the answer, and each step sees the state
-// anew. That will do for the journal, which only grows, and for single rows. Pages are made over there, of one moment.
+// Remote reads are linearizable. Calls through the store interface block, and each call sees the latest state rather than a fixed snapshot.
+// That suffices for single rows and for the append-only journal. Pages are built on the remote node from one snapshot.
 //
-// Thread-safe. What waits throws query_refused.
+// Thread-safe. Blocking calls may throw query_refused.
 #pragma once
 
 #include <chrono>
@@ -28,7 +28,7 @@ namespace crema::cluster {
 struct local_replica {
   const system_declaration& system;
   const storage::store& state;
-  /// False: `state` is not to be read. It is false before the state goes.
+  /// If false, `state` must not be read. It turns false before the state is removed.
   std::function<bool()> is_there;
   std::function<void(std::function<void(std::optional<rejection>)> go)> await_linearizable;
 };
@@ -74,11 +74,11 @@ class shard_reader final : public storage::store {
   storage::shortage short_of() const noexcept override { return parts_.replica.state.short_of(); }
   void make_room() noexcept override {}
 
-  /// A question or an answer of another node. Throws decode_error.
+  /// Handles a request or response from another node. Throws decode_error.
   void receive(const std::string& node, std::string_view message);
-  /// Now and then: ends what is too late, sends again what may be lost, and removes copies that nobody fetches any more.
+  /// Call periodically: expires overdue requests, resends those that may be lost, and removes abandoned copies.
   void tick();
-  /// Refuses all questions that wait, and all that come. Its threads end.
+  /// Rejects all pending and future requests, and stops the threads.
   void stop();
 
  private:

@@ -21,7 +21,7 @@ namespace crema::cluster {
 
 namespace {
 
-// Calls `done` with the first refusal, or with none, once all have said something.
+// When all have completed, calls `done` with the first rejection, if any.
 class gathering {
  public:
   gathering(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
@@ -72,10 +72,10 @@ bool is_found(const value& row, const finder_declaration& finder, const std::vec
   });
 }
 
-// A node that has replicas of several shards is what it is in the one where it does most.
+// A node's overall role is its highest role in any shard.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
 
-// Shards without a leader come first. What is wrong with the nodes, all shards say alike.
+// Shards without a leader come first. All shards report the same node problems.
 std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
   std::vector<std::string> all;
   for (const auto& shard : shards)
@@ -86,7 +86,7 @@ std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& s
   return all;
 }
 
-// Of a shard without a leader, this node may know nothing, or what is old.
+// For a shard without a leader, this node's information may be missing or stale.
 nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
   std::map<std::string, nlohmann::json> by_name;
   for (const bool has_leader : {true, false})
@@ -126,7 +126,7 @@ nlohmann::json show_together(const std::vector<nlohmann::json>& shards) {
   return all;
 }
 
-// What may live anywhere goes where its key says, so that a repeated request finds its answer there.
+// Unplaced aggregates are routed by idempotency key, so that a retry finds the stored response.
 void sharded_door::ask(command_request request, answer_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
@@ -157,14 +157,14 @@ void sharded_door::fetch(collection_ref from, std::uint64_t id, row_handler done
   (from.view ? *shards_[id % count()] : door_of(from.index, id)).fetch(from, id, std::move(done));
 }
 
-// From this shard, or one behind it.
+// Searches this shard and the following ones.
 void sharded_door::fetch_old(std::size_t shard, collection_ref from, std::uint64_t id, row_handler done) {
   shards_[shard]->fetch(from, id, [this, shard, from, id, done = std::move(done)](result<std::optional<stored_row>> row) {
     row && !*row && shard + 1 < count() ? fetch_old(shard + 1, from, id, done) : done(std::move(row));
   });
 }
 
-// Until `homes` has learnt, it reads the shards. Of one that is elsewhere, that would make the caller's thread wait.
+// Until `homes` is loaded, it reads the shards. For a remote shard, that would block the caller's thread.
 bool sharded_door::is_starting() const noexcept {
   if (parts_.homes == nullptr || parts_.homes->has_learnt()) return false;
   return parts_.learns_homes || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
@@ -259,7 +259,7 @@ result<page> sharded_door::find(collection_ref from, const finder_declaration& f
   return merged(from, ordered, ask, [&](const value& row) { return is_found(row, finder, arguments, system().formats); });
 }
 
-// As the shard has them, with offsets of the whole.
+// One shard's events, with global offsets.
 event_page sharded_door::events_of(std::size_t shard, event_query query) const {
   query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
   auto part = shards_[shard]->events(query);
@@ -273,7 +273,7 @@ event_page sharded_door::events(const event_query& query) const {
   if (query.context && query.id) {
     const auto home = std::find(shards_.begin(), shards_.end(), &door_of(*query.context, *query.id));
     auto part = events_of(static_cast<std::size_t>(home - shards_.begin()), query);
-    part.next = std::max(part.next, query.from);  // never back: what came from the leader may be ahead of its news
+    part.next = std::max(part.next, query.from);  // never back: the leader's events may be ahead of its metadata
     return part;
   }
   event_page all;
@@ -340,7 +340,7 @@ nlohmann::json sharded_door::cluster_status() const {
   return of_each.front().is_null() ? nullptr : show_together(of_each);  // null: the shards are in no cluster
 }
 
-// Of a whole backup that fails, nothing is left. An incremental one that fails still has all that it had.
+// A failed full backup leaves nothing. A failed incremental backup keeps its earlier contents.
 void sharded_door::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const std::filesystem::path directory(wanted.directory);
   if (std::filesystem::exists(directory / storage::data_file_name))

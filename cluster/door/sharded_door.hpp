@@ -1,10 +1,10 @@
-// The front door of a system whose data are in several shards: one system for a client, whatever shard has what it asks for.
+// The shard router: presents a system with several shards to clients as one system.
 //
-// A command goes to the shard where its aggregate lives (placement.hpp). Pages, finders and events are asked of each shard and merged.
-// An event's offset tells its shard, too: `sequence · shards + shard`. What one shard has is told once all others have come as far, so a
-// follower hears one strictly growing number.
+// A command goes to its aggregate's shard (placement.hpp). Pages, finder results and events are read from every shard and merged. An
+// event's offset encodes its shard: `sequence · shards + shard`. An event is published only once all other shards have reached it, so
+// subscribers see strictly increasing offsets.
 //
-// What only a leader knows is at the door of each shard. Thread-safe.
+// Leader-only information is available from each shard's facade. Thread-safe.
 #pragma once
 
 #include <functional>
@@ -23,13 +23,13 @@ namespace crema::cluster {
 class sharded_door final : public front_door {
  public:
   struct parts {
-    std::vector<shard_door*> shards;        ///< their doors, which outlive this one
-    std::uint64_t rows_max = 0;             ///< so many of each shard are read at a time
+    std::vector<shard_door*> shards;        ///< must outlive the router
+    std::uint64_t rows_max = 0;             ///< rows read per shard at a time
     std::uint64_t seed = 0;                 ///< random
-    const storage::homes* homes = nullptr;  ///< null where each number says where it lives
-    /// Calls back once what the shards have here begins with one moment of all.
+    const storage::homes* homes = nullptr;  ///< null if every number gives its shard
+    /// Calls back once the local shard states contain a consistent cut.
     std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
-    bool learns_homes = false;  ///< it refuses requests until `homes` has learnt; else only while a shard is elsewhere
+    bool learns_homes = false;  ///< reject requests until `homes` is loaded; else only while a shard is remote
     /// Writes the manifest of a backup whose shards are all copied, or says why it cannot.
     std::function<std::optional<rejection>(const std::string& directory)> complete_backup = {};
     std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
@@ -68,7 +68,7 @@ class sharded_door final : public front_door {
   nlohmann::json cluster_status() const override;
   nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
   std::string metrics() const override { return shards_.front()->metrics(); }
-  /// A directory for each shard in the one that is wanted. `restore` takes what is before one moment of all.
+  /// Creates one subdirectory per shard. `restore` uses the records before a consistent cut.
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:
@@ -76,7 +76,7 @@ class sharded_door final : public front_door {
   shard_door& door_of(std::uint16_t context, std::uint64_t id) const {
     return *shards_[parts_.homes != nullptr ? parts_.homes->of(context, id) : id % count()];
   }
-  /// Its number may say nothing, whatever it is the number of.
+  /// Whether the number may predate resharding, in any context.
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
   void await_shards(std::function<void(shard_mask missing, std::optional<rejection> why)> go);
@@ -91,8 +91,8 @@ class sharded_door final : public front_door {
   actors::random_source random_;
 };
 
-/// `/actuator/cluster`: one answer for several shards, from that of each, which is in `shards`. A node `leads` some of them, and is as far
-/// behind as in its worst.
+/// Merges the per-shard reports for `/actuator/cluster`, and includes them as `shards`. For each node, `leads` covers the shards that it
+/// leads, and its lag is that of its worst shard.
 nlohmann::json show_together(const std::vector<nlohmann::json>& shards);
 
 }  // namespace crema::cluster

@@ -8,8 +8,8 @@ namespace {
 
 constexpr std::chrono::milliseconds poll_every{1};
 constexpr std::chrono::seconds finishing_max{2};  // a command that takes longer has an unknown outcome, unless it has a key
-constexpr std::chrono::seconds starting_max{2};   // what keeps a node from readiness for longer keeps it from none of its other work
-constexpr std::chrono::seconds failing_max{1};    // actors that lost their lead fail a moment before its end is known here
+constexpr std::chrono::seconds starting_max{2};   // after this, actors get requests even if they are not ready
+constexpr std::chrono::seconds failing_max{1};    // actors fail shortly before the loss of leadership is known here
 
 }  // namespace
 

@@ -1,6 +1,6 @@
-// Starts a shard's actors when its node comes to lead, ends them when it does no longer, and tells the desk where commands go.
+// Starts a shard's actors when the node becomes leader, stops them when it loses leadership, and updates the command forwarder.
 //
-//   leads ──▶ actors start ──▶ they are ready ──▶ the desk is told ──▶ … ──▶ the desk is told ──▶ they finish their commands ──▶ they end
+//   leads ──▶ actors start ──▶ they are ready ──▶ update forwarder ──▶ … ──▶ update forwarder ──▶ they finish their commands ──▶ they end
 //
 // A step function with a loop of its own: starting and ending wait for commits, and Raft must not wait.
 #pragma once
@@ -19,7 +19,7 @@ namespace crema::cluster {
 /// A shard's actors, while this node leads it.
 struct running_actors {
   std::shared_ptr<shard_door> door;
-  std::function<void()> stop;  ///< afterwards the door refuses
+  std::function<void()> stop;  ///< the facade then rejects requests
 };
 
 class actor_runner {

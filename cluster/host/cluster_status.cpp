@@ -118,7 +118,7 @@ void judge_majority(const cluster_view& v, std::vector<std::string>& problems) {
   }
 }
 
-// Those between two nodes that both run. One that has just started may not have been dialled yet.
+// Checks connections between running nodes. A node that has just started may not have been dialled yet.
 void judge_links(const cluster_view& v, std::vector<std::string>& problems) {
   constexpr std::uint64_t dialled_within_ms = 3000;
   const auto is_settled = [&](const auto& r) { return v.nodes.contains(r.first) && r.second.up_ms >= dialled_within_ms; };

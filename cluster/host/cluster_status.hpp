@@ -1,4 +1,4 @@
-// The cluster as one node knows it, for people and programs: `/actuator/cluster`.
+// The cluster status as one node sees it: `/actuator/cluster`.
 #pragma once
 
 #include <map>
@@ -15,17 +15,17 @@
 namespace crema::cluster {
 
 struct cluster_view {
-  std::string cluster, node;      ///< of the node that looks
+  std::string cluster, node;      ///< of the reporting node
   std::optional<shard_id> shard;  ///< nothing: it is the only one
   consensus_status agreement;
-  std::uint64_t applied = 0;  ///< how far the state here has come
+  std::uint64_t applied = 0;  ///< the local applied index
   members who;
-  std::uint32_t replicas = 0;  ///< that there are to be; 0: one on each node
+  std::uint32_t replicas = 0;  ///< the target count; 0: one on each node
   node_rows nodes;
   std::set<std::string> drained;
   std::map<std::string, node_report> reports;  ///< the latest of each; none of a node that was not heard of lately
   std::map<std::string, link_state> links;
-  std::map<std::string, std::string> relays;  ///< from a node whose link is down to the one through which it is reached
+  std::map<std::string, std::string> relays;  ///< disconnected node → its relay node
   bool has_diverged = false;                  ///< digests differ without a majority. Only the leader knows
 
   bool is_voter(const std::string& name) const {

@@ -1,4 +1,4 @@
-// What the hosts of a shard tell each other, and on which channels of their links. FROZEN: docs/formats/links.md.
+// The messages between the hosts of a shard, and their channels. FROZEN: docs/formats/links.md.
 #pragma once
 
 #include <cstdint>
@@ -37,10 +37,10 @@ inline void log_undecodable(const std::string& node, const decode_error& e) {
   telemetry::log(telemetry::level::warn, "cannot decode a message from another node", {{"node", node}, {"why", e.what()}});
 }
 
-/// Which replica a node has, and where it is. Also a row of the state, so that every replica knows it (membership.hpp).
+/// A node's replica id and address. Also stored in the state, so that every replica knows it (membership.hpp).
 struct node_row {
   replica_id replica = 0;
-  std::string address;  ///< of its links, for other nodes
+  std::string address;  ///< for peer connections
   friend bool operator==(const node_row&, const node_row&) = default;
 };
 using node_rows = std::map<std::string, node_row>;  // by the node's name
@@ -49,15 +49,15 @@ void layout(auto& io, is<node_row> auto& row) {
   io(row.address);
 }
 
-/// A node that wants to be a member, or to be found elsewhere, tells all that it reaches; the leader sees to it.
+/// Broadcast by a node that wants to join or has a new address. The leader acts on it.
 struct announcement {
   std::string name;
   node_row row;
-  std::uint64_t applied = 0;  ///< how far its state has come
+  std::uint64_t applied = 0;  ///< its applied index
 };
 void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
 
-/// What a node without a cluster tells the others.
+/// The bootstrap status of a node that has no cluster yet.
 struct founder_word {
   std::set<std::string> knows;  ///< nodes without one, and itself
   bool complete = false;        ///< every node that its settings name is among them
@@ -68,11 +68,11 @@ struct founder_word {
 struct founding_message {
   std::string name;
   node_row row;
-  founder_word word;  ///< knows nobody, not even itself: it is in a cluster, which the receiver is to join
+  founder_word word;  ///< an empty `knows`: the sender is in a cluster, which the receiver should join
 };
 void layout(auto& io, is<founding_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows); }
 
-/// The leader to a replica that is to begin anew, under another id.
+/// Sent by the leader to a replica that must restart empty, with a new id.
 struct renewal {
   enum class reason : std::uint8_t {
     differs,  ///< its data are not those of the majority
@@ -87,17 +87,17 @@ void layout(auto& io, is<renewal> auto& r) {
   if (io.has_more()) io(r.why);
 }
 
-/// What each node tells all others of itself, twice a second, so that any of them can show the whole cluster.
+/// The status that each node broadcasts twice a second, so that any node can report on the whole cluster.
 struct node_report {
   std::string version;
   std::uint64_t up_ms = 0;          ///< since its process began
   std::uint64_t load_permille = 0;  ///< of all its processors' time
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t applied = 0;           ///< how far its state has come
+  std::uint64_t applied = 0;           ///< its applied index
   piece_digest piece;                  ///< the latest one
   bool has_room = true;                ///< for changes
   std::uint64_t declaration = 0;       ///< storage::declaration_digest(); 0: the node is about to stop
-  std::set<std::string> reaches = {};  ///< the nodes to which its link is up
+  std::set<std::string> reaches = {};  ///< the nodes that it is connected to
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.piece.number);
@@ -105,7 +105,7 @@ void layout(auto& io, is<node_report> auto& r) {
   io(r.has_room, r.declaration, r.reaches);
 }
 
-/// A leader to the nodes that have no replica of its shard: what they would know by one.
+/// Shard metadata, which the leader sends to nodes without a replica of the shard.
 struct shard_news {
   std::uint64_t cluster = 0, term = 0, applied = 0;
   std::uint64_t next_sequence = 0;  ///< of the journal
@@ -135,10 +135,10 @@ void layout(auto& io, is<shard_news> auto& n) {
   io(n.replicas);
 }
 
-/// A leader to a node that might take over.
+/// Sent by the leader to a candidate for a leadership transfer.
 struct lead_probe {
   std::uint64_t term = 0, number = 0;
-  std::uint64_t applied = 0;  ///< the receiver accepts once its state has come so far
+  std::uint64_t applied = 0;  ///< the receiver accepts once it has applied this index
 };
 void layout(auto& io, is<lead_probe> auto& p) { io(p.term, p.number, p.applied); }
 
@@ -163,7 +163,7 @@ void layout(auto& io, is<relayed_message> auto& m) {
   io.rest(m.payload);
 }
 
-/// A message of Raft's, with its sender: a replica that begins knows nobody.
+/// A Raft message with its sender, because a new replica does not know its peers yet.
 struct envelope {
   node_row from;
   std::uint64_t snapshot = 0;  ///< message::snapshot

@@ -11,14 +11,14 @@
 
 namespace crema::cluster {
 
-/// What a node is told of its part in one shard.
+/// A node's settings for one shard.
 struct host_settings {
   std::string cluster, node;                  ///< their names
-  std::string listen;                         ///< the address of this node's links
-  std::vector<std::string> join;              ///< addresses of the cluster's nodes; what founding needs, where there is nothing yet
-  std::chrono::milliseconds remove_after{0};  ///< another node, once it is silent for so long; 0: never
+  std::string listen;                         ///< the address for peer connections
+  std::vector<std::string> join;              ///< addresses of the cluster's nodes; needed for bootstrap
+  std::chrono::milliseconds remove_after{0};  ///< remove a node that is silent this long; 0: never
   replica_placement placement;
-  bool is_one_of_several = false;  ///< then the lead goes to the node that the placement names first
+  bool is_one_of_several = false;  ///< if set, the placement's first node is the preferred leader
   replica_parts replica;           ///< without its id, order and events
   std::uint64_t seed = 0;          ///< random
   std::string version;             ///< of this program

@@ -1,5 +1,5 @@
-// What must hold of a node's part in a shard after every step. The checks stay in a release: a node that finds itself wrong stops before
-// it publishes the step, and the others go on without it.
+// Invariants of a shard's state machine, checked after every step, also in release builds. On a violation, the node stops before it
+// publishes the step, and the other nodes continue without it.
 //
 // Pure.
 #pragma once

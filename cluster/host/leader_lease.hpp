@@ -4,22 +4,21 @@
 
 namespace crema::cluster {
 
-/// Until when a leader answers reads without asking anybody: so long no other node can lead.
+/// The read lease: the period in which no other node can be leader, so that the leader can serve reads locally.
 ///
-/// Problem: a leader may have been replaced without knowing, and asking a majority for each read costs all nodes work. Solution: nodes that
-/// have just heard of a leader vote for nobody else within Raft's time-out of ten ticks, also if they are started again meanwhile. That is
-/// 400 ms and more, as a thread that was late may make two ticks at once. A lease is shorter, so the clocks of two nodes may differ in
-/// speed by more than half.
+/// A leader may have been replaced without knowing, but asking a majority for each read is expensive. A node that has just heard from a
+/// leader votes for no other within Raft's timeout of ten ticks, even across a restart. That is at least 400 ms, since a delayed thread may
+/// run two ticks at once. The lease is shorter, so it tolerates clock rates that differ by more than half.
 ///
-/// A hand-over lets another node lead at once, also one that was given up: its message may still be on its way. So its term has no lease
-/// any more.
+/// A leadership transfer lets another node lead immediately. So does an aborted one, whose message may still be in flight. Either disables
+/// the lease for the rest of the term.
 ///
-/// Pure. `now_ms` goes on while the machine sleeps.
+/// Pure. `now_ms` must advance while the machine is suspended.
 class leader_lease {
  public:
   static constexpr std::int64_t length_ms = 250;
 
-  /// A majority is asked which node leads in `term`, maybe again under the same number.
+  /// Records a request to a majority to confirm the leader of `term`. A retry may use the same number.
   void asked(std::uint64_t question, std::uint64_t term, std::int64_t now_ms) {
     if (question != asked_.number) asked_ = {question, term, now_ms};
   }
@@ -27,7 +26,7 @@ class leader_lease {
     if (question == asked_.number) proven_ = asked_;
   }
   void handed_over(std::uint64_t term) { handed_over_in_ = term; }
-  /// Of the leader of `term`. 0: it has none.
+  /// The end of the lease in `term`; 0 if there is none.
   std::int64_t until_ms(std::uint64_t term) const {
     return proven_.term == term && handed_over_in_ != term ? proven_.at_ms + length_ms : 0;
   }

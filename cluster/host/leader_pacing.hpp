@@ -1,9 +1,8 @@
-// What a busy leader tells later, so that it says more with one message.
+// Delays and batches the notices of a busy leader.
 //
-// Problem: Raft tells followers of each commit at once, and they answer; nodes without a replica are told the news. Each message costs both
-// ends a wake-up and a write. Solution: where an entry is large, the next one is about to follow. So the notice of its commit waits to go
-// with that one, and news are told less often. A leader with small entries has time, and lets nobody wait. What is lost, a heartbeat tells
-// again.
+// Raft notifies followers of each commit at once, and they reply; nodes without a replica receive shard metadata. Each message costs both
+// ends a wake-up and a write. A large entry indicates that the next one will follow soon. So its commit notice is sent with the next entry,
+// and metadata are sent less often. Small entries cause no delay. Heartbeats make up for lost notices.
 //
 // Pure. `now` is steady.
 #pragma once
@@ -28,17 +27,17 @@ class leader_pacing {
   void applied(std::size_t entry_bytes, bool leads) { holds_ = is_busy_ = leads && entry_bytes >= large_entry_bytes; }
   void end_round() { holds_ = false; }
 
-  /// Whether a message of Raft's is one to hold(). Any other is sent at once, behind those that are held.
+  /// Whether a Raft message may be passed to hold(). Any other message is sent at once, after the held ones.
   bool may_hold(std::size_t payload_bytes) const { return holds_ && payload_bytes <= notice_bytes_max; }
   void hold(notice n, time now) {
     if (held_.empty()) due_at_ = now + notices_wait_max;
     held_.push_back(std::move(n));
   }
-  /// When the held ones go, if no other message has taken them along. None is held: never.
+  /// The deadline for sending the held messages; time::max() if there are none.
   time notices_due_at() const { return held_.empty() ? time::max() : due_at_; }
   std::vector<notice> take_notices() { return std::exchange(held_, {}); }
 
-  /// True: news of a state that has come as far as `applied` are to be told now, and count as told.
+  /// Returns true if the shard metadata for index `applied` are due, and marks them as sent.
   bool take_turn_for_news(std::uint64_t applied, time now) {
     if (applied == news_told_of_ || now - news_told_at_ < (is_busy_ ? busy_news_every : news_every)) return false;
     news_told_of_ = applied;

@@ -1,10 +1,10 @@
-// One hand-over of the lead.
+// One leadership transfer.
 //
 //   probing ──▶ a candidate proves that it is current ──▶ the actors end ──▶ Raft is asked ──▶ another node leads
 //
-// Problem: a shard takes no command during a hand-over, so one that fails is an outage. That a node was heard lately proves nothing: it may
-// be dead by now, deaf, or far behind. Solution: the leader works on until a candidate has answered a fresh probe, which it does only with
-// all that the leader had applied when it asked.
+// A shard accepts no commands during a transfer, so a failed transfer is an outage. A recently seen node may by now be dead, unable to
+// receive, or far behind. So the leader keeps serving until a candidate answers a fresh probe. A candidate answers only after it has
+// reached the index that the leader had applied when it probed.
 //
 // Pure.
 #pragma once
@@ -28,7 +28,7 @@ class leader_transfer {
   /// What the leader has to do now.
   enum class action : std::uint8_t { wait, probe, ask_raft, finish };
 
-  /// `raft_gives_up`: after so long, a leader that has asked Raft and still leads has failed.
+  /// `raft_gives_up`: the transfer has failed if this node still leads this long after asking Raft.
   leader_transfer(std::vector<replica_id> candidates, std::uint64_t term, instant now, std::chrono::milliseconds raft_gives_up)
       : candidates_(std::move(candidates)), term_(term), raft_gives_up_(raft_gives_up), since_(now), probed_at_(now - probe_every) {}
 
@@ -48,7 +48,7 @@ class leader_transfer {
     successor_ = a.from;
     since_ = now;
   }
-  /// It declines, or its link is down.
+  /// Removes a candidate that declined or is disconnected.
   void drop(replica_id candidate) { std::erase(candidates_, candidate); }
 
   action step(const consensus_status& raft, bool has_actors, instant now) {

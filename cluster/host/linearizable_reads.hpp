@@ -1,9 +1,8 @@
-// Reads that have to see everything that was acknowledged before they came. Many of them wait for one answer of the leader's.
-// A leader with a lease answers without asking (leader_lease).
+// Linearizable reads, which must see every change acknowledged before they arrived. Many reads share one request to the leader. A leader
+// with a lease needs no request (leader_lease).
 //
-// Problem: a replica may lack what others have acknowledged, and a leader may have been replaced without knowing. Solution: a majority says
-// up to which entry a read has to see (Raft's ReadIndex); once the state here has come so far, the read goes on. What was lost on its way
-// is asked again.
+// A replica may lag, and a leader may have been replaced without knowing. So a majority confirms the index that a read must see (Raft's
+// ReadIndex), and the read proceeds once that index is applied locally. Lost requests are retried.
 //
 // Threads: one at a time. `now` is steady.
 #pragma once
@@ -22,19 +21,19 @@
 
 namespace crema::cluster {
 
-/// Empty: go on. Else why the state here may be old. Must neither wait nor throw: it may run on the links' thread.
+/// Gets nullopt if the read may proceed, else why the state may be stale. Must not block or throw: it may run on the transport thread.
 using read_handler = std::function<void(std::optional<rejection>)>;
 
 class linearizable_reads {
  public:
   using time = std::chrono::steady_clock::time_point;
 
-  /// `seed`: random. An answer to what this node asked in an earlier life is nobody's.
+  /// `seed`: random, so that a response to a request from before a restart matches nothing.
   explicit linearizable_reads(std::uint64_t seed) : number_(seed) {}
 
   void add(read_handler go, time now) { new_.push_back({std::move(go), now}); }
 
-  /// `ask(number)`: for an index, of the leader; false: nobody does. `applied`: how far the state here has come.
+  /// `ask(number)` requests a read index from the leader, and returns false if there is no leader. `applied`: the local applied index.
   template <class Ask>
   void advance(Ask ask, std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
@@ -85,18 +84,18 @@ class linearizable_reads {
   time asked_at_;
 };
 
-/// linearizable_reads for several threads, so that a read need not wait for the replica's: a thread that has reads asks for them, and the
-/// one that brings the answer lets them go on. Nobody is answered under its lock.
+/// Thread-safe linearizable_reads, so that reads need not wait for the replica's thread. The thread with the reads sends the request, and
+/// the thread that receives the response resumes them. No handler runs under the lock.
 class shared_reads {
  public:
   explicit shared_reads(std::uint64_t seed) : reads_(seed) {}
 
-  /// It is asked for after the next close().
+  /// Adds a read to the batch that the next close() ends.
   void gather(read_handler go) {
     const std::lock_guard lock(mutex_);
     gathered_.push_back(std::move(go));
   }
-  /// What has gathered will share a question. `now_ms`: as of current_at_ms().
+  /// Ends the batch; its reads share one request. `now_ms`: on the clock of current_at_ms().
   void close(linearizable_reads::time now, std::int64_t now_ms) {
     const std::lock_guard lock(mutex_);
     if (gathered_.empty()) return;
@@ -110,7 +109,7 @@ class shared_reads {
     const std::lock_guard lock(mutex_);
     reads_.answer(number, index);
   }
-  /// `ask`: as of linearizable_reads, and called under the lock. `applied`: how far the state has come; none: as far as was said last.
+  /// `ask`: as in linearizable_reads; called under the lock. `applied`: the applied index, or nullopt if unchanged.
   void advance(auto ask, linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
     std::unique_lock lock(mutex_);
     applied_ = applied.value_or(applied_);
@@ -127,7 +126,7 @@ class shared_reads {
     applied_ = 0;
     current_at_ms_ = -1;
   }
-  /// Then the state had all that was acknowledged. -1: that was never known of it.
+  /// The last time at which the state was known to have all acknowledged changes; -1 if never.
   std::int64_t current_at_ms() const {
     const std::lock_guard lock(mutex_);
     return current_at_ms_;

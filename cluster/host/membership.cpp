@@ -17,9 +17,9 @@ constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.",
 
 constexpr std::chrono::seconds word_holds{2};    // a node without a cluster says it several times a second
 constexpr std::chrono::seconds silent_after{5};  // a replica of which nothing was heard may be replaced by another of its node's name
-constexpr std::chrono::seconds last_words{1};    // … and what was under way when it ended
+constexpr std::chrono::seconds last_words{1};    // for messages in flight when it stopped
 constexpr std::chrono::seconds warn_every{10};
-constexpr std::chrono::seconds pause{2};          // between two looks: this process was frozen, and heard nobody
+constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this process was frozen
 constexpr std::uint64_t caught_up_within = 1000;  // entries
 
 std::vector<replica_id> without(std::vector<replica_id> some, replica_id id) {
@@ -149,7 +149,7 @@ bool membership::consider(replica& leader, const announcement& a, time now) {
     warn_of_namesake(a, heard_.at(old), now);
     return true;
   }
-  // Only members are given a state, so it was one.
+  // Only members receive a state, so this replica was a member.
   if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
   if (known == nodes.end() || known->second != a.row) {
     auto changes = put_node(a.name, a.row);
@@ -170,7 +170,7 @@ std::vector<replica_id> membership::placed(const replica& leader) const {
   return ids;
 }
 
-// The leader's own goes once another one leads.
+// The leader's own replica is removed after another node takes over.
 void membership::retire_replica(replica& here, time now) const {
   if (placement_.replicas == 0 || !here.is_ready_to_lead()) return;
   const auto wanted = placed(here);
@@ -222,7 +222,7 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
   if ((has(who.voters, id) || has(who.learners, id)) &&
       !leader.agreement().change_members(without(who.voters, id), without(who.learners, id)))
     return done(rejection::overloaded("A membership change is already in progress; try again."));
-  // Behind the change of the members: once this is committed, so is that.
+  // Proposed after the membership change, so its commit implies that of the change.
   leader.propose(erase_node(name), answered_by(done));
 }
 

@@ -1,4 +1,4 @@
-// Which nodes are in a cluster, and which have a shard's replicas: how it begins, which join and leave, and which can lead.
+// Cluster membership and replica placement: bootstrap, joining and leaving, and eligibility for leadership.
 //
 // Part of shard_machine.
 #pragma once
@@ -20,9 +20,9 @@ namespace crema::cluster {
 
 node_rows read_nodes(const storage::snapshot& state);
 inline node_rows read_nodes(const replica& r) { return read_nodes(*r.state().read()); }
-/// The change that puts a node's row, as an entry of the log has it.
+/// The write set that stores a node's row.
 std::string put_node(const std::string& name, const node_row& row);
-/// Also that it is drained.
+/// Also erases the node's drained mark.
 std::string erase_node(const std::string& name);
 
 /// Nodes that are to be stopped: they do not lead, and are not ready for requests.
@@ -33,21 +33,21 @@ std::string put_drained(const std::string& name, bool drained);
 std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state);
 std::string put_first_voters(std::optional<std::uint64_t> count);
 
-/// Which nodes have a shard's replicas, and which of them leads it. Pure: all that know the same nodes come to the same places.
+/// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes always give the same placement.
 struct replica_placement {
   shard_id shard = 0;
   std::uint32_t replicas = 0;  ///< 0: each node has one
 
-  /// The one that is to lead comes first. The nodes stand in a ring, by their names, and each shard begins one further. A node that is
-  /// drained has a replica only where the others are too few.
+  /// Returns the preferred leader first. Nodes form a ring, sorted by name, and each shard starts one node further. A drained node gets a
+  /// replica only if there are too few others.
   std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained) const;
 };
 
-/// Which node begins a cluster that is not there yet, so that only one does, however often and in whatever order they are started.
+/// Chooses the single node that bootstraps a new cluster, regardless of start order and restarts.
 ///
-/// Problem: a node with an empty directory cannot tell whether its cluster has never begun, or has lost only this one's disk. Solution: it
-/// waits until every node that its settings name is there and has no cluster either, and until all of them know of the same nodes and can
-/// say the same. Then the one whose name comes first begins. As soon as any node has a cluster, all others join that.
+/// A node with an empty directory cannot distinguish a new cluster from the loss of its own disk. So it waits until every configured node
+/// is reachable and has no cluster either, and all of them report the same about the same set of nodes. Then the node whose name sorts
+/// first bootstraps. Once any node has a cluster, all others join it.
 class founding {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -60,9 +60,9 @@ class founding {
   void hear(const std::string& node, founder_word word, time now) { words_[node] = {std::move(word), now}; }
 
   founder_word word(time now) const;
-  /// This node begins the cluster, now.
+  /// Whether this node should bootstrap the cluster now.
   bool is_founder(time now) const;
-  /// Addresses where nobody without a cluster was heard of lately.
+  /// Addresses from which no node without a cluster has reported recently.
   std::vector<std::string> silent(time now) const;
 
  private:
@@ -77,14 +77,13 @@ class founding {
   std::map<std::string, heard> words_;
 };
 
-/// The members of the cluster: changed one step at a time, by the replica that leads.
+/// The leader changes the membership, one step at a time.
 ///
-/// A node that wants to be a member says so again and again, until it is one: first a learner, then, once it has caught up, a voter. One
-/// that lost its disk comes back under a new id, and takes the place of the old one. So does one that was removed: its old id never votes
-/// again.
+/// A joining node announces itself until it is a member: first a learner, then a voter once it has caught up. A node that lost its disk or
+/// was removed rejoins with a new id, which replaces the old one. The old id never votes again.
 ///
-/// With fewer replicas than nodes, only those become members that the placement names. A replica moves in two steps: the new one votes
-/// before the old one goes.
+/// With fewer replicas than nodes, only the nodes in the placement become members. When a replica moves, the new one becomes a voter before
+/// the old one is removed.
 class membership {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -97,16 +96,16 @@ class membership {
   /// Whether a node's disk has room for changes, as it says itself.
   void note_room(const std::string& node, bool has_room);
 
-  // Of the replica that leads:
+  // Leader only:
   /// False: as far as this leader knows, the replica was a member, and is none any more.
   [[nodiscard]] bool consider(replica& leader, const announcement& a, time now);
   void remove(replica& leader, const std::string& name, time now, const answer& done) const;
-  /// One that is silent for so long, and listens at none of the addresses to `keep`. Call this regularly, on every replica.
+  /// Removes a node that has been silent for `after`, unless its address is in `keep`. Call periodically on every replica.
   void remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now);
-  /// Takes out one replica that is not where the placement wants it, and is not needed any more. Call this regularly, on every replica.
+  /// Removes one replica that is outside the placement and no longer needed. Call periodically on every replica.
   void retire_replica(replica& here, time now) const;
   static void drain(replica& leader, const std::string& name, bool drained, const answer& done);
-  /// The replica on this node, if it may be asked to lead: it votes, was heard lately, and has room for changes.
+  /// The named node's replica, if it is a valid transfer target: a voter that was seen recently and has disk space.
   result<replica_id> heir(const replica& leader, const std::string& name, time now) const;
 
  private:
@@ -120,7 +119,7 @@ class membership {
   std::set<std::string> without_room_;
   std::map<replica_id, time> asked_;  ///< first, for the name of another one that runs
   time warns_at_{};
-  std::optional<time> listens_since_;  ///< without a pause, as leader: followers hear from that only
+  std::optional<time> listens_since_;  ///< start of continuous listening as leader; followers hear only the leader
   time looked_at_{};
 };
 

@@ -67,7 +67,7 @@ void peer_table::send_to_nodes(host_channel channel, const std::string& message)
   for (const auto& [name, address] : addresses_) links_.send(name, channel, message);
 }
 
-// The links may know a node by its name through another shard alone.
+// The transport may know a node by its name through another shard alone.
 void peer_table::send_to_everybody(host_channel channel, const std::string& message) {
   for (const auto& l : links_.port().state()) links_.send(l.node, channel, message);
 }

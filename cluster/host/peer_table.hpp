@@ -19,10 +19,10 @@ class peer_table {
  public:
   peer_table(const host_settings& settings, routed_links& links) : settings_(settings), links_(links) {}
 
-  /// Dials the addresses of cluster.join. The links are open.
+  /// Dials the addresses of cluster.join. The peer transport must be open.
   void start();
   const std::string& own_address() const noexcept { return own_address_; }
-  /// With an empty directory, such a node begins a cluster at once. So it must never be one of several: it would begin a second one.
+  /// With an empty directory, such a node bootstraps at once. So it must never be one of several: it would create a second cluster.
   bool joins_only_itself() const;
 
   void learn(const std::string& name, const node_row& row);
@@ -30,9 +30,9 @@ class peer_table {
   /// Empty: it is not known.
   const std::string& name_of(replica_id id) const;
   std::vector<replica_id> replicas_of(const std::string& name) const;
-  /// The links' state. Notes the addresses at which this node has reached itself.
+  /// The state of the peer connections. Notes the addresses at which this node has reached itself.
   std::vector<link_state> look_at_links();
-  /// Closes the links to addresses whose node has a link by its name, or is this one.
+  /// Closes connections to addresses that belong to this node, or to a node that is already connected by name.
   void drop_aliases();
 
   void send_to_nodes(host_channel channel, const std::string& message);
@@ -40,7 +40,7 @@ class peer_table {
   void send_to_everybody(host_channel channel, const std::string& message);
 
   void take_report(const std::string& node, node_report report, instant now) { reports_[node] = {std::move(report), now}; }
-  /// Of the nodes that were heard of lately.
+  /// The reports of recently seen nodes.
   std::map<std::string, node_report> reports(instant now) const;
   /// Nothing: the node has not reported yet.
   std::optional<std::uint64_t> declaration_of(const std::string& node) const;

@@ -22,7 +22,7 @@ replica_slot::replica_slot(const host_settings& settings, replica_parts parts, r
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
     if (e.code() != storage::storage_errc::format) throw;
-    // Only data of a node that stood alone begin a cluster by themselves. An empty directory may be a member's lost disk.
+    // Only the data of a standalone node bootstrap a cluster by themselves. An empty directory may be a member that lost its disk.
     const bool is_alone = settings_.join.empty() && noted_cluster_ == 0;
     if (is_alone && !parts_.open_state(parts_.directory)->read()->get(storage::table::meta, "format"))
       throw std::invalid_argument(
@@ -81,7 +81,7 @@ void replica_slot::renew(renewal::reason why) {
 }
 
 bool replica_slot::has_fresh_news(instant now) const {
-  constexpr std::chrono::seconds age_max{1};  // each announcement is answered by news, at least twice a second
+  constexpr std::chrono::seconds age_max{1};  // each announcement is answered by shard metadata, at least twice a second
   return news_ && now - news_came_at_ < age_max && replica_->agreement().status().as != role::leader;
 }
 
@@ -112,8 +112,8 @@ bool replica_slot::take_news(shard_news news, instant now) {
   return true;
 }
 
-// A read that has waited for news, or for the replica before this one, may go on in the replica here. So that counts only once it has come
-// as far as those.
+// A read that waited for shard metadata, or for the previous replica, may continue in this one. So it becomes readable only after it has
+// caught up with both.
 void replica_slot::update_readers() {
   if (noted_cluster_ != 0 && replica_->cluster() != 0) {
     storage::remove_file(parts_.directory / storage::no_replica_file_name);
@@ -126,7 +126,7 @@ void replica_slot::update_readers() {
   readers_.has_replica = true;
 }
 
-// From now on, a read that was let go asks the leader.
+// From now on, released reads go to the leader.
 void replica_slot::hide_replica() {
   if (!readers_.has_replica) return;
   try {
@@ -135,7 +135,7 @@ void replica_slot::hide_replica() {
   readers_.has_replica = false;
 }
 
-// Without this note, nodes that start with nothing of the shard could take it for one that has never begun, and begin it again.
+// Without this marker, nodes that start with no data of the shard could mistake it for a new one, and bootstrap it again.
 void replica_slot::note_no_replica() {
   noted_cluster_ = cluster_id() != 0 || !news_ ? cluster_id() : news_->cluster;
   storage::replace_file(parts_.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");

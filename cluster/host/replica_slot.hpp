@@ -1,7 +1,7 @@
-// What a node has of a shard: a replica, or an empty one and the leader's news.
+// Holds a node's replica of a shard, or an empty replica and the leader's shard metadata.
 //
-// With fewer replicas than nodes, a node may never be let in, or its replica may move away. Then its own is empty, and the leader tells
-// it what it would know by one.
+// With fewer replicas than nodes, a node may never become a member, or its replica may move away. Its replica is then empty, and it relies
+// on the metadata.
 //
 // Part of shard_machine.
 #pragma once
@@ -20,7 +20,7 @@ class replica_slot {
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument.
   replica_slot(const host_settings& settings, replica_parts parts, read_access& readers);
 
-  /// Until the next found() or renew().
+  /// Valid until the next found() or renew().
   replica& operator*() const noexcept { return *replica_; }
   replica* operator->() const noexcept { return replica_.get(); }
 
@@ -29,16 +29,16 @@ class replica_slot {
   /// The latest; none while this node has a replica.
   const std::optional<shard_news>& news() const noexcept { return news_; }
   bool has_fresh_news(instant now) const;
-  /// By fresh news, or else by the replica.
+  /// Taken from recent shard metadata, or else from the replica.
   consensus_status status(instant now) const;
-  /// What this replica tells others while it leads.
+  /// The shard metadata that this replica sends as leader.
   shard_news make_news() const;
 
-  /// Makes the empty replica the first of a cluster, which takes requests once it has so many voters.
+  /// Bootstraps a cluster from the empty replica. The cluster accepts requests once it has `voters` voters.
   void found(std::size_t voters);
   /// Puts an empty replica with a new id in its place. Unless it has moved, its data are kept aside for a diagnosis.
   void renew(renewal::reason why);
-  /// False: they are old, or not needed.
+  /// Returns false if the metadata are stale or not needed.
   bool take_news(shard_news news, instant now);
   /// Tells readers whether the replica may be read. Call it whenever that has advanced.
   void update_readers();

@@ -1,7 +1,7 @@
-// A shard's links, with a way around one that is down.
+// A shard's peer connections, with routing around a failed one.
 //
-// Problem: a node that has lost only its link to the leader is of no use, though a majority reaches both. Solution: its messages go through
-// a third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
+// A node that has lost only its connection to the leader would be useless, although a majority reaches both. So its messages go through a
+// third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
 //
 // Thread-safe.
 #pragma once
@@ -17,7 +17,7 @@
 
 namespace crema::cluster {
 
-using route_table = std::map<std::string, std::string>;  ///< from a node whose link is down to the one that relays
+using route_table = std::map<std::string, std::string>;  ///< disconnected node → its relay node
 
 class routed_links {
  public:
@@ -28,7 +28,7 @@ class routed_links {
   }
   link_port& port() const noexcept { return *port_; }
 
-  /// False: it is lost.
+  /// Returns false if the message was dropped.
   bool send(const std::string& node, host_channel channel, std::string message) {
     std::unique_lock lock(mutex_);
     const auto route = routes_.find(node);
@@ -53,7 +53,7 @@ class routed_links {
 
  private:
   std::string node_;
-  mutable std::mutex mutex_;  // the links' thread takes it, so they are not called under it
+  mutable std::mutex mutex_;  // the transport thread locks it, so never call the transport under it
   route_table routes_;
   std::unique_ptr<link_port> port_;
 };

@@ -130,7 +130,7 @@ void shard_host::set_actors_failure(const std::string& why) {
   runner_loop_->wake();
 }
 
-// On the links' thread.
+// Runs on the transport thread.
 void shard_host::receive(input::message m) try {
   if (!is_running_) return;
   if (m.channel == relay_channel) {
@@ -144,8 +144,8 @@ void shard_host::receive(input::message m) try {
   post(std::move(m), is_urgent);
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-// A question, or its answer: from which entry on a state has all that was acknowledged. False: the machine has to answer, as it takes a
-// majority, or news have to go first.
+// Handles a read index request or response. Returns false if the state machine must handle it, because it needs a majority or shard
+// metadata must be sent first.
 bool shard_host::take_read(const input::message& m) {
   wire::reader in(m.bytes);
   const auto question = in.varint();

@@ -1,12 +1,12 @@
-// A node's part in a shard: it runs the shard's two step functions, and lets any thread use them. Start here.
+// Hosts one shard on a node: runs the shard's two step functions, and makes them available to any thread. Start here.
 //
-//   links, commits, operators ──▶ inputs ──▶ shard_machine ──▶ links, disk
+//   peers, commits, operators ──▶ inputs ──▶ shard_machine ──▶ peers, disk
 //                                                 │ status
 //                                                 ▼
-//                                            actor_runner ──▶ the actors, and the door's desk
+//                                            actor_runner ──▶ the actors, and the command forwarder
 //
-// Reads and commands do not pass the machine, which may be waiting for the disk: those that bring them send them on, and the links' thread
-// takes the answers (ADR 81).
+// Reads and commands bypass the state machine, which may be waiting for the disk. The calling thread forwards them, and the transport
+// thread receives the responses (ADR 81).
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
 //
@@ -32,7 +32,7 @@
 
 namespace crema::cluster {
 
-/// Longer than anything: a node that has begun anew cannot tell how old its data are. JSON's numbers have it exactly.
+/// The lag of a reset node, which cannot know how stale its data are. The largest safe integer in JSON.
 inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
 struct host_parts : host_settings {
@@ -40,15 +40,15 @@ struct host_parts : host_settings {
   link_opener connect;  ///< called once
   /// From another shard's leader, or to it: cluster/door/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
-  /// `on_failure`: they ended by themselves, also as this node's lead did. From any thread.
+  /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
-  /// From any thread: this node cannot go on. It must end the process, as no commit returns any more.
+  /// Called on any thread after a fatal error. It must end the process, because no commit will return.
   std::function<void(const std::string& why)> on_failure;
 };
 
 class shard_host final : public storage::commit_order, public door_host {
  public:
-  /// What other nodes send comes to these.
+  /// The handlers for messages from other nodes.
   struct receivers {
     std::shared_ptr<command_desk> desk;
     std::shared_ptr<node_requests> requests;
@@ -61,37 +61,37 @@ class shard_host final : public storage::commit_order, public door_host {
   ~shard_host() override { stop(); }
 
   void start(receivers door, telemetry::metrics& metrics);
-  /// Begins to end the actors, and to hand the lead to another node.
+  /// Starts to stop the actors and transfer leadership.
   void leave();
-  /// Leaves, and waits for that.
+  /// Calls leave() and waits for it to finish.
   void stop();
 
   /// This node's copy of the shard's state.
   storage::store& state() noexcept { return readers_.state; }
-  /// As of read_access.
+  /// See read_access.
   bool has_replica() const noexcept { return readers_.has_replica; }
-  /// False: it is lost.
+  /// Returns false if the message was dropped.
   bool send(const std::string& node, host_channel channel, std::string message) {
     return is_running_ && links_.send(node, channel, std::move(message));
   }
   cluster_view view() const;
   /// This node leads, and its actors run or are about to.
   bool leads() const;
-  /// All of the cluster.
+  /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
-  /// Hands the lead to any node that can take it.
+  /// Transfers leadership to any eligible node.
   void step_down() { post(input::step_down{}); }
   void strike_link(const std::string& to, const link_fault& fault) { links_.port().strike(to, fault); }
-  /// Throws std::invalid_argument, and the old ones stay.
+  /// Throws std::invalid_argument, and then keeps the old certificates.
   void reload_certificates() { links_.port().reload_certificates(); }
 
   // door_host
   std::vector<std::string> reachable() const override { return links_.reachable(); }
   bool takes_requests() const override;
   bool knows_leader() const override;
-  /// Without a replica: once the news are as new as that.
+  /// Without a replica, waits until the shard metadata are that recent.
   void await_linearizable(read_handler go) override;
-  /// Perhaps unknown_lag_ms.
+  /// May return unknown_lag_ms.
   std::int64_t lag_ms() noexcept override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return listeners_.add(std::move(wake)); }
   std::string history() const override;
@@ -101,7 +101,7 @@ class shard_host final : public storage::commit_order, public door_host {
     post(input::change{name, what, std::move(done)});
   }
 
-  /// The journal's, while this node leads. Throws storage::superseded once it does not, or leads anew.
+  /// Commits for the journal on the leader. Throws storage::superseded after leadership is lost, even if it is regained.
   void commit(std::string_view changes) override;
   /// Returns once a majority says that this node still led when it was called. Throws as commit() does.
   void confirm_lead();
@@ -130,7 +130,7 @@ class shard_host final : public storage::commit_order, public door_host {
   std::atomic<bool> is_running_{false};
   std::shared_future<void> has_left_;
 
-  mutable std::mutex mutex_;  // the next three. Nobody is called under it
+  mutable std::mutex mutex_;  // guards the next three; no callbacks under it
   std::vector<input::any> inputs_;
   shard_status status_;
   std::string actors_failure_;

@@ -197,9 +197,9 @@ void shard_machine::on_raft(const std::string& node, std::string_view message, b
   peers_.learn(node, e.from);
   members_.hear(e.from.replica, now_);
   if (!with_state) return replica_->receive(e.payload);
-  // Actors that still end write to the present state. The leader will offer one again.
+  // Actors that are stopping still write to the current state. The leader will offer the snapshot again.
   if (has_actors_) return;
-  // The state that came takes the place of the present one at once, before yet another comes; and nobody may be reading that.
+  // The received state replaces the current one at once, before another arrives, and with all readers excluded.
   const auto alone = ports_.readers.state.replacing();
   replica_->receive(e.payload, settings_.replica.directory / "incoming", e.snapshot);
   replica_->advance();

@@ -1,12 +1,12 @@
-// All that a node decides about one shard, as a state machine: inputs and the time go in, and effects come out through its ports. It has
+// The state machine that makes all of a node's decisions about one shard. It takes inputs and the time, and acts through its ports. It has
 // no thread, lock, clock or socket; shard_host runs it.
 //
-// Where no node has a cluster, one of them begins it (membership.hpp). A node that is no member announces itself until the leader has made
-// it one: first a learner, then, once it has caught up, a voter. One that was removed while it was away does not know. It hears of no
-// leader, announces itself, too, and is told to come back as a new replica.
+// If no node has a cluster, one of them bootstraps it (membership.hpp). A non-member announces itself until the leader adds it: first as a
+// learner, then as a voter once it has caught up. A node that was removed while offline hears from no leader, so it also announces itself,
+// and is told to rejoin as a new replica.
 //
-// A leader notes its declaration in the data before its actors start. So a node with another declaration than the stored one hands the
-// lead on, as long as a voter with the stored one is up. A node that cannot read the stored declaration stops (ADR 93).
+// A leader stores its declaration before its actors start. So a node whose declaration differs from the stored one transfers leadership, as
+// long as a voter with the stored one is up. A node that cannot read the stored declaration stops (ADR 93).
 #pragma once
 
 #include <chrono>
@@ -37,9 +37,9 @@ struct lead_state {
   friend bool operator==(const lead_state&, const lead_state&) = default;
 };
 
-/// What others see of the machine after a step.
+/// The status that the machine publishes after a step.
 struct shard_status {
-  cluster_view view;  ///< without links
+  cluster_view view;  ///< without peer connections
   lead_state lead;
   std::uint64_t lead_version = 0;  ///< counts the changes of `lead`
   std::string told_history;        ///< by the leader, to a node without a replica
@@ -129,7 +129,7 @@ class shard_machine {
   shard_machine& operator=(const shard_machine&) = delete;
 
   const host_settings& settings() const noexcept { return settings_; }
-  /// Once the links are open. Throws as the constructor does.
+  /// Call once the peer transport is open. Throws as the constructor does.
   void start(instant now);
   /// `now` was read after the inputs came. Returns when the next step is due. After an exception, the node must stop.
   instant step(std::vector<input::any> inputs, instant now);
@@ -166,7 +166,7 @@ class shard_machine {
   /// Empty: none is known, or it is this one.
   std::string leader_name() const;
 
-  // Founding, members, news and digests: shard_machine_members.cpp
+  // Bootstrap, members, shard metadata and digests: shard_machine_members.cpp
   void take(input::change& c);
   void seek_cluster();
   void on_founding(const founding_message& m);
@@ -186,7 +186,7 @@ class shard_machine {
   void on_news(shard_news news);
   void check_declaration();
 
-  // Who leads: shard_machine_lead.cpp
+  // Leadership: shard_machine_lead.cpp
   void take(input::step_down& s);
   void take(input::actors_ended& e);
   void take(input::leave& l);
@@ -231,11 +231,11 @@ class shard_machine {
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended
   std::optional<hand_over> hand_over_;
-  std::optional<lead_probe> probe_;  // of the leader, until this replica has come as far
+  std::optional<lead_probe> probe_;  // the leader's probe, until this replica reaches its index
   instant acts_since_;
   instant improves_lead_at_;          // not before
   std::uint64_t deferring_term_ = 0;  // the last one in which this node was elected …
-  instant defers_until_;              // … and how long it leaves the lead to a node of the stored declaration
+  instant defers_until_;              // … and how long it leaves leadership to a node of the stored declaration
   std::function<void()> on_left_;     // set: the node stops
   bool has_retried_leaving_ = false;
 };

@@ -1,4 +1,4 @@
-// The part of shard_machine that sees to the lead: when the actors run here, and when another node is to take over.
+// Leadership in shard_machine: when the actors run here, and when to transfer leadership.
 #include <algorithm>
 #include <utility>
 
@@ -10,8 +10,8 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::chrono::seconds spread_after{2};   // a leader's beginning
-constexpr std::chrono::seconds retry_after{10};   // a hand-over that stopped the actors in vain
+constexpr std::chrono::seconds spread_after{2};   // after becoming leader
+constexpr std::chrono::seconds retry_after{10};   // after a failed transfer that stopped the actors
 constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command meanwhile
 
 }  // namespace
@@ -37,7 +37,7 @@ void shard_machine::take(input::step_down& /*s*/) {
 
 void shard_machine::take(input::leave& l) {
   on_left_ = std::move(l.done);
-  report();  // or a node of another version would wait to hand the lead back
+  report();  // or a node of another version would wait to transfer leadership back
   send(leader_name(), probe_answer_channel, encode(probe_answer{replica_->id(), status_.lead.term, 0, false}));  // it may have accepted
   if (replica_->is_ready_to_lead() && !(hand_over_ && hand_over_->transfer.successor() != 0)) begin_hand_over(candidates());
 }
@@ -59,7 +59,7 @@ void shard_machine::yield_to_relay_of(const std::string& node) {
   if (const auto next = candidate(route->second)) begin_hand_over({*next});
 }
 
-// Directly. A lead that moves by itself never loses a link, so it cannot go round in circles.
+// Counts direct connections only. An automatic transfer never loses a connection, so transfers cannot cycle.
 bool shard_machine::reaches_as_many(const std::string& node) const {
   const auto& reports = status_.view.reports;
   const auto own = reports.find(settings_.node), other = reports.find(node);
@@ -67,7 +67,7 @@ bool shard_machine::reaches_as_many(const std::string& node) const {
          std::ranges::all_of(own->second.reaches, [&](const auto& n) { return n == node || other->second.reaches.contains(n); });
 }
 
-// To a node that can lead better than this one, or that ought to.
+// Transfers leadership to a better suited or preferred node.
 void shard_machine::improve_lead() {
   if (!status_.lead.is_here || !keeps_lead() || hand_over_ || now_ < improves_lead_at_) return;
   const auto& view = status_.view;
@@ -90,7 +90,7 @@ result<replica_id> shard_machine::candidate(const std::string& node) const {
   return id;
 }
 
-// Those with the stored declaration, if there are any: another would hand the lead on again.
+// Prefers nodes with the stored declaration, since any other would transfer leadership again.
 std::vector<replica_id> shard_machine::candidates() const {
   const auto stored = storage::stored_digest(*replica_->state().read());
   std::vector<replica_id> alike, others;
@@ -119,7 +119,7 @@ bool shard_machine::defers_to_stored_declaration() {
   return is_awaited;
 }
 
-// It takes the place of one that is still probing.
+// Replaces a transfer that is still probing.
 void shard_machine::begin_hand_over(std::vector<replica_id> candidates, membership::answer done) {
   if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
   const auto raft_gives_up = (settings_.replica.consensus.election_ticks + 2) * tick_every;

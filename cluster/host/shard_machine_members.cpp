@@ -1,5 +1,4 @@
-// The part of shard_machine that sees to the members: how a cluster begins, which nodes join, what they are told, and whether all have the
-// same data.
+// Membership in shard_machine: bootstrap, joining, shard metadata, and the comparison of replicas.
 #include <algorithm>
 #include <utility>
 
@@ -66,9 +65,9 @@ void shard_machine::announce() {
   const auto own = own_row();
   const bool is_voter =
       ports_.readers.has_replica && has(replica_->who().voters, own.replica) && read_nodes(*replica_)[settings_.node] == own;
-  // One that hears of no leader may have been removed while it was away: its own copy does not tell.
+  // A node that hears from no leader may have been removed while offline, which its own state cannot show.
   if (is_voter && replica_->agreement().status().leader != 0) return;
-  // One that has no replica, and is not to get one, only keeps its news fresh.
+  // A node that neither has nor needs a replica only refreshes its shard metadata.
   if (ticks_ % 8 != 0 && replica_.has_fresh_news(now_) && replica_->applied() == 0 && !is_member(replica_.news()->who, own.replica)) return;
   const announcement a{settings_.node, own, replica_->applied()};
   if (replica_->is_ready_to_lead()) return consider(a);
@@ -91,7 +90,7 @@ void shard_machine::consider(const announcement& a) {
   }
   tell_news_to(a.name);
   if (members_.consider(*replica_, a, now_)) return;
-  // It will put its data aside, so this must not be the word of a leader that was replaced without knowing. A majority confirms it first.
+  // The node will set its data aside, so this must not come from a deposed leader. A majority confirms leadership first.
   ask_majority([this, a](const std::optional<rejection>& why) {
     if (why || !replica_->is_ready_to_lead() || is_member(replica_->who(), a.row.replica)) return;
     const bool has_moved = settings_.placement.replicas != 0 && read_nodes(*replica_)[a.name].replica == a.row.replica;
@@ -150,11 +149,11 @@ void shard_machine::update_nodes() {
   const auto& news = replica_.news();
   const auto state = replica_->state().read();
   auto nodes = news ? news->nodes : read_nodes(*state);
-  // What was known before may be old: a node that has moved says so itself, before a leader can write it down.
+  // Stored addresses may be stale: a node that has moved announces its address before a leader can store it.
   for (const auto& [name, row] : nodes)
     if (const auto before = view.nodes.find(name); before == view.nodes.end() || before->second != row) peers_.learn(name, row);
   if (!founding_) peers_.drop_aliases();
-  // One that begins anew reaches the others as its old state knew them, until it has theirs.
+  // A reset replica uses the addresses from its old state until it receives the new state.
   if (replica_->cluster() == 0 && !news) return;
   for (const auto& [name, row] : view.nodes)
     if (!nodes.contains(name)) peers_.forget(name);
@@ -215,7 +214,7 @@ void shard_machine::compare_states() {
 // This replica is taken out, and comes back as a new one.
 void shard_machine::renew(const renewal& r) {
   if (r.who != replica_->id() || replica_->agreement().status().as == role::leader) return;
-  if (has_actors_) return;  // they still end, and write to the state; the leader will say it again
+  if (has_actors_) return;  // stopping actors still write to the state; the leader will repeat this
   replica_.renew(r.why);
   comparison_.forget();
 }

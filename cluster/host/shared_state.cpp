@@ -18,7 +18,7 @@ class held_snapshot final : public storage::snapshot {
   }
 
  private:
-  const std::shared_lock<std::shared_mutex> lock_;  // let go of after the snapshot
+  const std::shared_lock<std::shared_mutex> lock_;  // released after the snapshot
   const std::unique_ptr<storage::snapshot> of_;
 };
 

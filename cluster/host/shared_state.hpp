@@ -1,4 +1,4 @@
-// A replica's state for readers on any thread. They must not notice that a newer copy takes its place.
+// Shares a replica's state with readers on any thread, and hides its replacement by a newer copy.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace crema::cluster {
 /// long, is stopped instead.
 class shared_state final : public storage::store {
  public:
-  /// Before anybody reads. `now` tells which store it is at present.
+  /// Call before the first read. `now` returns the current store.
   void follow(std::function<storage::store&()> now) { now_ = std::move(now); }
   /// For one thread.
   std::unique_lock<std::shared_mutex> replacing();
@@ -59,7 +59,7 @@ class shared_state final : public storage::store {
   mutable std::shared_mutex mutex_;
 };
 
-/// Subscribers that are woken when the state has come further.
+/// Subscribers that are woken when the state advances.
 class state_listeners {
  public:
   std::unique_ptr<subscription> add(std::function<void()> wake);

@@ -1,7 +1,7 @@
-// Whether all replicas have the same state: nothing else would show that a disk, memory or a fault of Crema's own has changed one of them.
+// Detects replicas that have diverged through a disk error, a memory error or a bug in Crema. No other check would.
 //
-// The leader writes a row that names a piece of the state. Each replica hashes that piece as it is at this very entry, and tells the others
-// the result. A majority is right. A replica that has something else begins anew with a copy of theirs. Then the next piece follows.
+// The leader commits a row that names a piece of the state. Each replica hashes that piece as of this entry, and broadcasts the digest. A
+// replica that differs from the majority is replaced by a fresh copy. Then the next piece is checked.
 #pragma once
 
 #include <chrono>
@@ -37,7 +37,7 @@ struct hashed_piece {
   piece_digest digest;
   state_piece next;
 };
-/// Hashes some `bytes` of what replicas have in common.
+/// Hashes about `bytes` of the replicated state.
 hashed_piece hash_piece(const storage::snapshot& state, const state_piece& piece, std::uint64_t bytes);
 
 struct digest_verdict {
@@ -62,7 +62,7 @@ class state_comparison {
   const piece_digest& digest() const noexcept { return hashed_.digest; }
   void forget() { hashed_ = {}; }
 
-  // Of the leader
+  // Leader only:
   /// True: it is time to compare, and to ask for a piece.
   bool take_turn(std::chrono::steady_clock::time_point now);
   /// The same piece again while its digests differ.

@@ -17,9 +17,9 @@ namespace {
 
 namespace ssl = net::ssl;
 
-// What the system keeps of what was written and not sent yet. With more, a heartbeat would wait behind seconds of other messages.
+// The limit on unsent bytes in the kernel. With more, a heartbeat could wait behind seconds of other messages.
 constexpr int unsent_in_system_bytes = 128 << 10;
-// What was given and is not written: a batch of messages, and answers to pings. Beyond it the other side asks and does not read.
+// The limit on buffered output: one batch of messages, plus pongs. Exceeding it means that the peer sends but does not read.
 constexpr std::size_t unwritten_bytes_max = 1U << 20U;
 constexpr int ticks_of_silence = 4;
 
@@ -175,7 +175,7 @@ void connection::write() {
     net::async_write(socket_, net::buffer(being_written_), std::move(done));
 }
 
-// Counts ticks, not time: after a pause of this process, what came meanwhile is read first. Each call ends the watch of the one before.
+// Counts ticks, not time, so that pending input is read first after a process pause. Each call cancels the previous watch.
 void connection::watch() {
   ticks_.expires_after(silence_max_ / ticks_of_silence);
   ticks_.async_wait([self = shared_from_this()](const error_code& e) {
@@ -192,7 +192,7 @@ void connection::refuse(const std::string& why) {
   if (closed()) return;
   refused_because_ = why;
   send({frame_kind::refused, 0, std::string_view(why).substr(0, frame_payload_max)});
-  read_on();  // to the end, which the other side makes: closed with something unread, the connection would be reset, and the reason lost
+  read_on();  // until the peer closes: closing with unread input would reset the connection and lose the reason
 }
 
 void connection::close(const std::string& why) {
@@ -214,7 +214,7 @@ bool connection::proves(const std::string& node) {
 
 std::string connection::reason_of(const error_code& e) {
   if (e == net::error::eof || e == ssl::error::stream_truncated) return "it closed the connection";
-  // OpenSSL's error says that a certificate was not believed; the verdict says why.
+  // OpenSSL's error says that a certificate was not trusted; the verdict says why.
   const long verdict = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
   return verdict == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verdict);
 }

@@ -1,7 +1,7 @@
-// One TCP connection between two nodes: with TLS or in plain text, with frames on it, and an end if the other side is silent for too long.
-// It lives for as long as it is open. The engine is what all connections of a node share.
+// One framed TCP connection between two nodes, with optional TLS and an idle timeout. It keeps itself alive while it is open. The engine
+// holds the state that all connections of a node share.
 //
-// Internal to this folder. All of it runs on the links' thread.
+// Internal to this folder. Runs on the transport thread.
 #pragma once
 
 #include <algorithm>
@@ -34,12 +34,12 @@ using tcp = net::ip::tcp;
 using error_code = boost::system::error_code;
 using steady = std::chrono::steady_clock;
 
-/// "10.0.0.1:7000", "[::1]:7000". Nothing: that has a name in it, or is no address.
+/// Parses "10.0.0.1:7000" or "[::1]:7000". Returns nullopt for a host name or an invalid address.
 std::optional<tcp::endpoint> numeric_endpoint(const std::string& address);
 
 class connection;
 
-/// What a connection is for. The connection holds it.
+/// The protocol handler of a connection, which owns it.
 class connection_user {
  public:
   virtual ~connection_user() = default;
@@ -47,36 +47,36 @@ class connection_user {
   virtual void on_frame(connection& c, const frame& f) = 0;
   /// All that was sent is written.
   virtual void on_written(connection&) {}
-  /// Four times in the time for which the other side may be silent.
+  /// Called four times per idle timeout.
   virtual void on_tick(connection&) {}
-  /// Once, and the last call.
+  /// Called once, after all other callbacks.
   virtual void on_closed(const std::string& why) = 0;
 };
 
 class connection : public std::enable_shared_from_this<connection> {
  public:
-  /// `tls`: none for plain text. `silence_max`: a whole frame has to come so often, and the first one so soon.
+  /// `tls`: null for plain text. `silence_max`: the longest wait for a complete frame, including the first.
   connection(tcp::socket socket, std::shared_ptr<net::ssl::context> tls, std::chrono::milliseconds silence_max,
              std::shared_ptr<connection_user> user);
 
   /// `address`: a name or a number, and a port. The user gets the welcome as its first frame.
   void dial(const std::string& address, const hello& greeting);
-  /// The socket is connected, by somebody else.
+  /// Starts on a socket that the peer has connected.
   void accept();
 
-  /// From now on it has another user, which may also allow another silence.
+  /// Replaces the handler and the idle timeout.
   void hand_to(std::shared_ptr<connection_user> user, std::chrono::milliseconds silence_max);
   void send(const frame& f);
   void send(std::string frames);
   bool writing() const noexcept { return !being_written_.empty(); }
-  /// No more frames, until read_on(), which on_frame does not call. Meanwhile the other side may be silent.
+  /// Suspends frame delivery and the idle timeout until read_on(), which must not be called from on_frame.
   void stop_reading() noexcept { reading_ = false; }
   void read_on();
 
-  /// Tells the other side why. That closes then, or is given up as a silent one.
+  /// Sends the reason to the peer. The peer then closes the connection, or it times out.
   void refuse(const std::string& why);
   void close(const std::string& why);
-  /// Whether the other side's certificate is of this node. In plain text anybody may say so.
+  /// Whether the peer's certificate names `node`. Always true without TLS.
   bool proves(const std::string& node);
   bool closed() const noexcept { return user_ == nullptr; }
 
@@ -116,8 +116,8 @@ struct engine {
   const link_owner owner;
   const link_events events;
   std::shared_ptr<net::ssl::context> certificates;                 ///< none: in plain text
-  net::io_context io{1};                                           ///< run by one thread, the links' thread
-  net::thread_pool disk{1};                                        ///< files are read and written there, since a disk may take its time
+  net::io_context io{1};                                           ///< run only by the transport thread
+  net::thread_pool disk{1};                                        ///< for file I/O, which may block
   std::map<std::string, std::weak_ptr<connection>> arriving = {};  ///< files, by name
   steady::time_point next_piece_at = {};
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
@@ -129,7 +129,7 @@ struct engine {
                                    std::shared_ptr<connection_user> user) {
     auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(user));
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
-    // One that is only known by its address goes by that, and may have any name.
+    // A peer known only by its address may have any name.
     c->dial(address, {link_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
                       silence_ms_max, cluster_id});
     return c;
@@ -150,7 +150,7 @@ struct engine {
     });
   }
 
-  /// When so many bytes of a file may go, so that all files together keep to their speed. A late one catches up a little.
+  /// Rate limit across all file transfers: returns when `bytes` may be sent. A late sender may catch up a little.
   steady::time_point reserve(std::size_t bytes) {
     using namespace std::chrono;
     const auto at = std::max(next_piece_at, steady::now() - milliseconds(20));

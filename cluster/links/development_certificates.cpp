@@ -49,7 +49,7 @@ void add_extension(X509* to, int what, const char* value, X509* issuer = nullptr
   require(e && X509_add_ext(to, e.get(), -1) == 1, "extend a certificate");
 }
 
-// Whom a certificate is for, as browsers look for it.
+// The subject alternative names, which browsers check.
 std::string alternative_names_of(const std::string& name) {
   if (name == "localhost") return "DNS:localhost,IP:127.0.0.1,IP:::1";
   boost::system::error_code not_an_address;

@@ -1,5 +1,5 @@
-// A file on its way to another node, on a connection of its own. What has arrived is kept beside, as NAME.part, and the next attempt goes
-// on behind it, once both sides found the same digest of it.
+// Transfers a file to another node over a dedicated connection. Partial data are kept as NAME.part, and a retry resumes after them if both
+// sides agree on their digest.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -35,7 +35,7 @@ class file_pieces {
   file_pieces(const file_pieces&) = delete;
   file_pieces& operator=(const file_pieces&) = delete;
 
-  /// The file's, at present.
+  /// The current file size.
   std::uint64_t bytes() const {
     struct stat s {};
     if (::fstat(file_, &s) != 0) refuse("inspect");
@@ -113,7 +113,7 @@ std::string fixed64(std::uint64_t n) {
   return bytes;
 }
 
-// A name that a peer gives, and that leads nowhere else.
+// A file name from a peer must not escape the directory.
 void check_name(std::string_view name) {
   const auto fits = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_' || c == '.';
@@ -169,7 +169,7 @@ class file_sender : public connection_user, public std::enable_shared_from_this<
   void on_closed(const std::string& why) override { done_(arrived_ ? std::string() : why); }
 
  private:
-  // What the other side has is read here for its digest only.
+  // Reads the part that the receiver already has, only to compute its digest.
   void skip(connection& c, std::uint32_t pieces, std::uint64_t digest) {
     engine_.on_disk(
         c, [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
@@ -222,7 +222,7 @@ class file_receiver : public connection_user, public std::enable_shared_from_thi
     finish(c, wire::reader(f.payload).fixed64());
   }
 
-  /// While the disk is busy, pings are not read: the sender hears that this side lives.
+  /// Pings are not read while the disk is busy, so send pongs to show that this side is alive.
   void on_tick(connection& c) override { c.send({frame_kind::pong, 0, {}}); }
 
   void on_closed(const std::string& why) override {
@@ -236,7 +236,7 @@ class file_receiver : public connection_user, public std::enable_shared_from_thi
     bytes_ = in.fixed64();
     check_name(in.rest());
     path_ = engine_.owner.directory / in.rest();
-    // Its sender has begun anew, or another node sends it now. What the old connection wrote is behind us on the disk's thread.
+    // The sender has restarted the transfer, or another node sends it now. The old connection's writes run first on the disk thread.
     std::erase_if(engine_.arriving, [](const auto& one) { return one.second.expired(); });
     if (const auto old = std::exchange(engine_.arriving[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent again");
     c.stop_reading();

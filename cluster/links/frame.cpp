@@ -19,7 +19,7 @@ std::uint64_t check_of(const char* head, std::string_view payload) noexcept {
   return XXH3_64bits_withSeed(payload.data(), payload.size(), of_head);
 }
 
-// Of the queue's room: an empty message takes some as well.
+// The queue space that a message uses; even an empty one uses some.
 std::size_t room_of(const std::string& message) noexcept { return message.size() + frame_head_bytes; }
 
 }  // namespace

@@ -1,7 +1,7 @@
-// What goes over a link: frames, the greeting that each connection begins with, and messages as frames. Format: docs/formats/links.md.
+// The wire format of peer connections: frames, the handshake, and message framing. Format: docs/formats/links.md.
 //
-// The bytes come from a peer, and before its greeting from anybody. A frame's length is bounded, no memory is taken because of a length
-// that was read, and what is no frame is a decode_error, after which the connection is closed.
+// Input comes from a peer, and before the handshake from anyone. Frame lengths are bounded, and a received length never drives an
+// allocation. Malformed input throws decode_error, which closes the connection.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace crema::cluster {
 inline constexpr std::uint32_t link_version = 3;
 inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 10U;
 
-/// What a frame's number and payload are. FROZEN
+/// Determines the meaning of a frame's number and payload. FROZEN
 enum class frame_kind : std::uint32_t {
   hello = 1,    ///< payload: a hello; the first frame of the node that dials
   welcome = 2,  ///< number: the version that is spoken from here on; payload: a welcome; the first frame of the other node
@@ -42,13 +42,13 @@ struct frame {
   std::string_view payload;
 };
 
-/// Throws a decode_error that says so: this frame does not belong where it came.
+/// Throws decode_error for an unexpected frame.
 [[noreturn]] void refuse_frame(const frame& f);
 
 /// Appends a frame. Its payload has at most frame_payload_max bytes.
 void put_frame(std::string& out, const frame& f);
 
-/// Finds the frames in what is read piece by piece.
+/// Splits a byte stream into frames.
 class frame_reader {
  public:
   frame_reader() : buffer_(2 * (frame_head_bytes + frame_payload_max), '\0') {}
@@ -91,12 +91,12 @@ void layout(auto& io, is<welcome> auto& w) {
   io.fixed64(w.cluster_id);
 }
 
-/// Of messages to one node that are not written yet, and so also of those that it has parts of. FROZEN: a node that takes less would
-/// close the links of others.
+/// The limit on unsent message bytes per peer, which also bounds partly received messages. FROZEN: a node with a lower limit would close
+/// its peers' connections.
 inline constexpr std::size_t unsent_bytes_max = 64U << 20U;
 
-/// What waits to be written to one node. A message goes in its channel's order. Channels take turns, a frame at a time: a long message, or
-/// a burst of one channel, delays what another channel sends by a frame and not by all of itself.
+/// The send queue for one peer. Messages are ordered within a channel. Channels are served round-robin, one frame at a time, so a long
+/// message or a burst delays another channel by only one frame.
 class message_queue {
  public:
   /// False: it does not fit.
@@ -115,7 +115,7 @@ class message_queue {
   std::deque<std::uint32_t> turns_;      // each channel that has messages, once
 };
 
-/// Makes messages of their frames again.
+/// Reassembles messages from frames.
 class message_joiner {
  public:
   /// The message, where the frame was the last of it. Throws decode_error.

@@ -1,5 +1,4 @@
-// The links of a node: a peer for each node that it dials, a listener for the nodes that dial it, and the thread that runs both.
-// And each shard's share of them.
+// The peer transport: one `peer` per outgoing connection, a listener for incoming ones, their thread, and the multiplexing of shards.
 #include "cluster/links/links.hpp"
 
 #include <openssl/ssl.h>
@@ -32,8 +31,7 @@ constexpr steady::duration wait_min = 50ms, wait_max = 1s;  // between two attem
 constexpr std::size_t strangers_max = 64;
 constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
 
-// For mutually authenticated TLS 1.3: what this node shows, and whose certificates it believes. Throws std::invalid_argument, which names
-// the setting.
+// For mutually authenticated TLS 1.3: this node's certificate and its trusted CA. Throws std::invalid_argument, which names the setting.
 std::shared_ptr<net::ssl::context> load_certificates(const link_settings& s) {
   auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
@@ -44,7 +42,7 @@ std::shared_ptr<net::ssl::context> load_certificates(const link_settings& s) {
   return context;
 }
 
-// The link to one other node, as this one sees it: a connection that is dialled again whenever it ends, and the messages that wait for it.
+// The outgoing connection to one node, and its send queue. Reconnects whenever the connection ends.
 class peer : public connection_user, public std::enable_shared_from_this<peer> {
  public:
   peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), wait_(wait_min), next_delayed_(e.io) {
@@ -114,7 +112,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
     return fault_.cut;
   }
 
-  // The links' thread.
+  // Transport thread only.
   void stop() {
     stopped_ = true;
     redial_.cancel();
@@ -178,7 +176,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
   }
 
   void dial_later() {
-    // Nodes that have lost the same one do not come back in step: the clock's last digits are chance enough.
+    // Jitter, so that nodes do not reconnect in step. The clock's low digits are random enough.
     redial_.expires_after(wait_ / 2 + steady::now().time_since_epoch() % (wait_ / 2));
     redial_.async_wait([self = shared_from_this()](const error_code& e) {
       if (!e) self->dial();
@@ -248,7 +246,7 @@ class peer : public connection_user, public std::enable_shared_from_this<peer> {
   link_fault fault_;
   std::minstd_rand chance_;
   std::deque<delayed> delayed_;
-  net::steady_timer next_delayed_;  // of the links' thread
+  net::steady_timer next_delayed_;  // transport thread only
 };
 
 class message_receiver : public connection_user {
@@ -270,7 +268,7 @@ class message_receiver : public connection_user {
   message_joiner messages_;
 };
 
-// Empty: it belongs here.
+// The reason to refuse this peer; empty to accept it.
 std::string objection_to(const hello& h, const engine& e) {
   const auto& owner = e.owner;
   if (h.cluster != owner.cluster) return "this is cluster " + owner.cluster + ", not " + h.cluster;
@@ -294,11 +292,11 @@ tcp::acceptor listen(engine& e) {
   }
 }
 
-// Lets other nodes in. What connects is a stranger until its greeting shows that it belongs here, has little time for that, and takes the
-// place of another stranger where there are many.
+// Accepts peer connections. A connection is a stranger until its handshake succeeds. Strangers have a short timeout, and a new one evicts
+// another if there are too many.
 class listener {
  public:
-  /// Throws std::invalid_argument for an address that cannot be, std::runtime_error where it cannot listen.
+  /// Throws std::invalid_argument for an invalid address, std::runtime_error where it cannot listen.
   explicit listener(engine& e) : engine_(e), acceptor_(listen(e)), pause_(e.io) {}
 
   void accept() {
@@ -454,7 +452,7 @@ class tcp_links final : public link_port {
       try {
         engine_.io.run();
         return;
-      } catch (const std::exception& e) {  // of an event, which is a bug; its connection hears nothing any more, and ends
+      } catch (const std::exception& e) {  // a bug in an event handler; its connection stops reading, and ends
         telemetry::log(telemetry::level::error, "an event handler of a peer connection failed", {{"what", e.what()}});
       }
     }
@@ -473,7 +471,7 @@ class tcp_links final : public link_port {
   std::thread thread_;
 };
 
-// "state", "state-2": a file's name tells whose it is.
+// "state", "state-2": the file name identifies the shard.
 std::string name_for(const std::string& name, shard_id shard) { return shard == 0 ? name : name + "-" + std::to_string(shard); }
 
 shard_id shard_in(const std::string& name) {
@@ -505,7 +503,7 @@ class shared_links::port final : public link_port {
     if (shard_ == 0) links().set_cluster(id);
   }
   void set_peer(const std::string& node, const std::string& address) override {
-    const std::lock_guard lock(all_->mutex_);  // until the link is set: else another shard may still remove it
+    const std::lock_guard lock(all_->mutex_);  // until the peer is set: else another shard may still remove it
     all_->peers_[node].insert(shard_);
     links().set_peer(node, address);
   }
@@ -544,7 +542,7 @@ class shared_links::port final : public link_port {
   const link_events events_;
 };
 
-// Events may not wait, so they are told under the lock: a port that closes has heard the last one.
+// Event handlers never block, so they run under the lock. That guarantees that a closed port gets no more events.
 template <class Tell>
 void shared_links::tell(shard_id shard, Tell tell) {
   const std::lock_guard lock(mutex_);

@@ -9,8 +9,8 @@
 
 namespace crema::cluster {
 
-/// Waits for one moment of all shards: once each has come as far as the furthest was at first, none has received a message before that
-/// offset that another has not sent. Pure.
+/// Waits for a consistent cut across shards: until each shard has reached the initial offset of the furthest one. Every message received
+/// before that offset was also sent before it. Pure.
 class backup_cut {
  public:
   enum class state : std::uint8_t { waiting, reached, timed_out };

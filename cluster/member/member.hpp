@@ -1,5 +1,5 @@
-// One system as a node of a cluster serves it: replicas of some or all of its shards, the door, and the actors of the shards that this
-// node leads. `crema serve` and the simulation both begin here, and differ only in the parts that they give.
+// One system on a cluster node: replicas of some or all shards, the system facade, and the actors of the shards that this node leads. Both
+// `crema serve` and the simulation start here; they differ only in the parts that they supply.
 #pragma once
 
 #include <filesystem>
@@ -44,7 +44,7 @@ struct member_parts {
 /// cannot live in several shards.
 std::unique_ptr<member> make_member(const member_parts& p);
 
-/// Where and how a replica keeps its data. Without what a running one needs.
+/// A replica's storage location and options, without the parts needed to run it.
 replica_parts replica_parts_of(const std::filesystem::path& directory, const storage::node_store_options& store);
 
 }  // namespace crema::cluster

@@ -8,10 +8,10 @@
 
 namespace crema::cluster {
 
-/// For the links of a node in the cluster of this name.
+/// Opens the peer transport of a node in the named cluster.
 link_opener link_opener_of(const member_parts& p, const std::string& cluster);
 
-/// One shard on this node, all of a system or one of several: its host, its door, and its actors while it leads. Thread-safe.
+/// One shard on this node: its host, its facade and, while the node leads it, its actors. Thread-safe.
 class shard_member final : public member {
  public:
   struct parts : member_parts {
@@ -33,7 +33,7 @@ class shard_member final : public member {
   /// Its actors are null where another node leads.
   actors::stored_feed::leader leading() const;
   shard_reader& reader() noexcept { return *reader_; }
-  /// Messages for this shard, to its leader. What is lost is sent again.
+  /// Sends messages to this shard's leader. Lost messages are resent.
   void bring(const actors::message_batch& messages);
 
  private:

@@ -14,7 +14,7 @@ namespace crema::cluster {
 
 namespace {
 
-// The replicas on a node flush as much together, and have as much log ahead, as a node that stands alone.
+// Together, a node's replicas have the flush size and log preallocation of a standalone node.
 storage::node_store_options share_of_replica(storage::node_store_options store, const node_settings& c) {
   const auto is_another = [&c](const std::string& address) { return address != c.links.listen && address != c.links.advertise; };
   const auto nodes = std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
@@ -134,7 +134,7 @@ std::unique_ptr<storage::snapshot> sharded_member::read_when_reached(shard_id sh
 }
 
 void sharded_member::level_soon() {
-  constexpr std::chrono::milliseconds delay{20};  // an event is told so much later where other shards have nothing to tell
+  constexpr std::chrono::milliseconds delay{20};  // the delay of an event while other shards are idle
   std::unique_lock lock(mutex_);
   if (levels_at_ != event_loop::when_woken) return;
   levels_at_ = env_->now() + delay;
@@ -142,7 +142,7 @@ void sharded_member::level_soon() {
   levelling_->wake();
 }
 
-// A shard without events of its own lets those of the others through. Backups wait for that, too.
+// Advances idle shards, so that they do not hold back the events of others. Backups wait for this, too.
 instant sharded_member::step_levelling() {
   const auto now = env_->now();
   std::unique_lock lock(mutex_);

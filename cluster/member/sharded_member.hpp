@@ -14,13 +14,13 @@
 
 namespace crema::cluster {
 
-/// One of so many parts of a size that is set for the node, but no tiny one.
+/// Divides a node-wide size into `parts`, with a lower bound.
 inline std::uint64_t share_of(std::uint64_t bytes, std::uint64_t parts) noexcept {
   constexpr std::uint64_t bytes_min = 4U << 20U;
   return std::max(bytes / parts, std::min(bytes, bytes_min));
 }
 
-/// Several shards side by side, with one door. Thread-safe.
+/// Several shards behind one shard router. Thread-safe.
 class sharded_member final : public member {
  public:
   explicit sharded_member(const member_parts& p);

@@ -6,7 +6,7 @@
 
 namespace crema::cluster {
 
-/// That of a real node: a thread for each loop from its first wake-up on, the kernel's clock, and TCP.
+/// The production environment: one thread per loop, started at its first wake-up, the kernel's clock, and TCP.
 std::shared_ptr<environment> make_system_environment();
 
 }  // namespace crema::cluster

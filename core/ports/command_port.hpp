@@ -20,20 +20,20 @@ struct command_request {
   std::optional<std::uint64_t> id;  ///< absent: a new aggregate gets a number
   value command;
   std::optional<std::uint64_t> expected_version;  ///< If-Match
-  as_read read_only;                              ///< what the caller sent back without meaning to change it
+  as_read read_only;                              ///< read-only fields that the client sent back
   std::optional<idempotency_key> idempotency;
   trace_context trace;
   std::chrono::milliseconds time_limit{5000};  ///< shrinks along the chain
-  /// Of a webhook. The command becomes a durable message, and the answer, which has no row, only says that it is stored. It is a dead
-  /// letter if `id` names no aggregate. It has no conditions, and is stored again when it comes again.
+  /// Set for a webhook. The command becomes a durable message, and the response has no row: it only confirms storage. The message is
+  /// dead-lettered if `id` names no aggregate. It has no preconditions, and is not deduplicated.
   bool is_external_fact = false;
 };
 
 struct command_answer {
   std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command
-  bool replayed = false;             ///< the first answer under the same idempotency key, given again
-  /// Of a change of reference data: the shards that have not confirmed their copy of it.
+  bool replayed = false;             ///< the stored response for the same idempotency key
+  /// After a change of reference data: the shards that have not confirmed their copy.
   std::vector<shard_id> pending_shards = {};
 };
 

@@ -7,7 +7,7 @@
 
 namespace crema {
 
-/// What runs a system in this process: a single node, or a member of a cluster with one shard or with several.
+/// Runs a system in this process: a single node, or a member of a cluster with one shard or with several.
 class deployment {
  public:
   virtual ~deployment() = default;
@@ -16,7 +16,7 @@ class deployment {
   virtual void start() = 0;
   virtual void stop() = 0;
   virtual void cancel_backups() = 0;
-  /// Of the links to other nodes. Throws std::invalid_argument, and the old ones stay.
+  /// Reloads the certificates for peer connections. On error, throws std::invalid_argument and keeps the old ones.
   virtual void reload_certificates() {}
 };
 

@@ -9,7 +9,7 @@
 
 namespace crema {
 
-/// Ends the subscription when it goes. Safe after the front door itself is gone.
+/// Unsubscribes on destruction. It may outlive the system facade.
 class subscription {
  public:
   virtual ~subscription() = default;
@@ -19,9 +19,9 @@ class event_port {
  public:
   virtual ~event_port() = default;
 
-  /// Does not throw query_refused: the query for the next page goes on.
+  /// Does not throw query_refused: the query for the next page resumes the read.
   virtual event_page events(const event_query& query) const = 0;
-  /// The first offset that nothing durable has yet.
+  /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;
   /// `wake` is called when more events were committed: on any thread, and it must not block.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;

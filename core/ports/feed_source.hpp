@@ -15,7 +15,7 @@
 
 namespace crema {
 
-/// What is known of a journal record before its events are decoded. Sequences are the shard's own.
+/// A journal record with its events still encoded. Sequences are local to the shard.
 struct record_head {
   std::uint64_t sequence = 0;
   std::uint32_t events = 0;
@@ -24,17 +24,17 @@ struct record_head {
   timestamp at;
   trace_context trace;
   std::uint64_t causation = 0;  ///< sequence of the record that caused it; 0: a request did
-  std::string_view encoded;     ///< its events, for feed_source::decode; dies with the visit
+  std::string_view encoded;     ///< its events, for feed_source::decode; valid only during the visit
 };
 
-/// Of the notes that a restore takes along. FROZEN.
+/// The key prefix of the notes that a restore preserves. FROZEN.
 inline constexpr const char* group_offsets_prefix = "offsets/";
 
 class feed_source {
  public:
   virtual ~feed_source() = default;
 
-  /// Records that begin at `from` or later, in order, until `visit` returns false. True: it has seen the last one.
+  /// Visits the records that begin at `from` or later, in order, until `visit` returns false. Returns true if it reached the end.
   virtual bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const = 0;
   /// Takes the first event off `encoded`.
   virtual value decode(std::string_view& encoded) const = 0;
@@ -43,10 +43,11 @@ class feed_source {
   using notes = std::vector<std::pair<std::string, std::string>>;
   /// In key order, and without the prefix.
   virtual notes read_notes(std::string_view prefix) const = 0;
-  /// Another number each time that this node begins to write the shard. 0: it does not write it now.
+  /// Changes each time this node becomes the shard's writer. 0 while it is not the writer.
   virtual std::uint64_t term() const = 0;
-  /// In one commit. `done(true)`: they are durable, and so are all earlier ones. `done(false)`: the term has ended, and they may be lost.
-  /// `done` runs on any thread, and must not block. Returns false, and calls nobody, if the term has ended before or the disk is full.
+  /// Writes the notes in one commit. `done(true)`: they are durable, and so are all earlier ones. `done(false)`: the term has ended, and
+  /// they may be lost. `done` runs on any thread, and must not block. Returns false without calling `done` if the term has already ended or
+  /// the disk is full.
   virtual bool write_notes(std::uint64_t in_term, notes changed, std::function<void(bool)> done) = 0;
 };
 

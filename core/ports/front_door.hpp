@@ -1,5 +1,5 @@
-// A running system as the HTTP server sees it: its ports together, and the way to its shards and to the other nodes.
-// Code that needs one port takes that port. Thread-safe.
+// The facade through which the HTTP server uses a running system: all its ports, its shards and the other nodes. Code that needs only one
+// port should take that port. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,9 @@ class shard_door;
 
 class front_door : public command_port, public query_port, public event_port, public node_operations {
  public:
-  /// nullptr: there are none.
+  /// nullptr if there are no other nodes.
   virtual other_nodes* others() const noexcept { return nullptr; }
-  /// nullptr: this node stands alone.
+  /// nullptr on a standalone node.
   virtual node_fault_port* faults_of_nodes() const noexcept { return nullptr; }
   /// Empty: there is one shard.
   virtual std::span<shard_door* const> shards() const noexcept { return {}; }
@@ -31,7 +31,7 @@ class front_door : public command_port, public query_port, public event_port, pu
   virtual shard_door& home_of(std::uint16_t /*context*/, std::uint64_t /*id*/) { return shard(0); }
 };
 
-/// The front door of one shard, or of a system that has only one.
+/// The facade of one shard, or of a system that has only one.
 class shard_door : public front_door, public shard_operations {
  public:
   shard_door& shard(std::size_t /*number*/) noexcept override { return *this; }

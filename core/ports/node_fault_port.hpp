@@ -1,4 +1,4 @@
-// The port through which faults strike the nodes of a cluster and their links. They need no leader. Adapter: cluster/door/node_faults.*.
+// The port for injecting faults into cluster nodes and peer connections. They need no leader. Adapter: cluster/door/node_faults.*.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@ class node_fault_port {
  public:
   virtual ~node_fault_port() = default;
 
-  /// Whether a fault with these fields is one of these.
+  /// Whether this port handles a fault with these fields.
   virtual bool is_between_nodes(const nlohmann::json& fields) const = 0;
   virtual result<nlohmann::json> add(const nlohmann::json& fields) = 0;
   virtual nlohmann::json all() = 0;
-  /// Of this id, or all.
+  /// Removes the fault with this id, or all faults.
   virtual std::size_t remove(std::optional<std::uint64_t> id) = 0;
 };
 

@@ -1,4 +1,4 @@
-// What operators can ask of any node, whether it leads or not. Thread-safe. The OpenAPI document has the shapes of the reports.
+// Management operations available on every node. Thread-safe. The OpenAPI document describes the reports.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@
 namespace crema {
 
 struct backup_request {
-  std::string directory;     ///< a new or empty one; of an incremental backup, that of an earlier one
-  bool incremental = false;  ///< only what came since is added to what is there
+  std::string directory;     ///< new or empty; for an incremental backup, the directory of an earlier backup
+  bool incremental = false;  ///< add only the changes since that backup
 };
 
 class node_operations {
@@ -26,7 +26,7 @@ class node_operations {
   virtual nlohmann::json health() const = 0;
   /// The cluster as this node knows it; null on a single node.
   virtual nlohmann::json cluster_status() const = 0;
-  virtual nlohmann::json traces(std::string_view trace_id) const = 0;  ///< "" the recent ones; null where there is none of that id
+  virtual nlohmann::json traces(std::string_view trace_id) const = 0;  ///< "" lists recent traces; null for an unknown id
   virtual std::string metrics() const = 0;                             ///< Prometheus text
   /// A hot, consistent copy. Runs on its own thread; `done` on any.
   virtual void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) = 0;

@@ -13,29 +13,28 @@
 
 namespace crema {
 
-/// A notification on its way out.
 struct outgoing_notification : notification {
-  std::string id;       ///< the same for every try, and of no other notification of any system or history
-  trace_context trace;  ///< the span of this try: goes along where the adapter can carry it
+  std::string id;       ///< stable across attempts; unique across systems and histories
+  trace_context trace;  ///< this attempt's span, propagated if the adapter supports it
 };
 
-/// How one try ended.
+/// The result of one delivery attempt.
 struct delivery_report {
   enum class verdict : std::uint8_t {
-    delivered,  ///< the receiver has it; by the log: it is written and synced
-    try_again,  ///< not now
-    refused,    ///< and so it would be again
+    delivered,  ///< received; for the log adapter, written and synced
+    try_again,  ///< temporary failure
+    refused,    ///< permanent failure
   };
   verdict is = verdict::try_again;
-  std::string reason = {};                                    ///< why not, for operators
-  std::optional<std::chrono::milliseconds> retry_after = {};  ///< the receiver's own wish
-  std::shared_ptr<const http_exchange> http = {};             ///< where it went by HTTP
+  std::string reason = {};                                    ///< the cause of a failure, for operators
+  std::optional<std::chrono::milliseconds> retry_after = {};  ///< the delay that the receiver requested
+  std::shared_ptr<const http_exchange> http = {};             ///< set if it was sent over HTTP
 };
 
 class notification_sink {
  public:
   virtual ~notification_sink() = default;
-  /// Makes one try. `done` is called exactly once, from any thread, now or later. Must not block.
+  /// Makes one attempt. `done` is called exactly once, from any thread, now or later. Must not block.
   virtual void deliver(outgoing_notification n, std::function<void(delivery_report)> done) = 0;
 };
 

@@ -12,7 +12,7 @@ namespace crema {
 /// An operator's HTTP request, authorised by the node that received it.
 struct node_request {
   std::string method, target, body;
-  std::string base;  ///< "https://shop.example": what links in the answer begin with
+  std::string base;  ///< "https://shop.example": the base URL of links in the response
 };
 struct node_answer {
   unsigned status = 0;
@@ -20,25 +20,27 @@ struct node_answer {
 };
 using node_answers = std::function<void(result<node_answer>)>;
 
-/// The other nodes that serve a system: for what operators ask, and only the node that leads can answer. Nothing waits.
+/// Forwards management requests to the other nodes of a system, usually the leader. No method blocks.
 class other_nodes {
  public:
   virtual ~other_nodes() = default;
 
-  /// The actors run on another node, or on none.
+  /// Whether another node leads, or none does.
   virtual bool lead() const = 0;
-  /// This node knows which one leads.
+  /// Whether this node knows the leader.
   virtual bool has_leader() const { return true; }
-  /// A request has waited for a leader in vain, and none has been known since. Requests to all shards do not wait for this one again.
+  /// Whether a request timed out waiting for a leader, and none has been known since. Requests to all shards do not wait for this one
+  /// again.
   virtual bool is_unavailable() const = 0;
   virtual void note_unavailable() = 0;
-  /// `done` is called once, on any thread. Refused: nobody leads, or the answer was lost, and whether it was carried out is not known.
+  /// `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was lost and the outcome is
+  /// unknown.
   virtual void ask_leader(const node_request& asked, node_answers done) = 0;
-  /// Of all others that can be reached. A node that does not answer in time is left out.
+  /// Asks all other reachable nodes. A node that does not answer in time is left out.
   virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_answer>)> done) = 0;
 
   using handler = std::function<void(node_request, std::function<void(node_answer)> done)>;
-  /// Sets what answers the requests of other nodes; it must not block. {}: nothing any more, once this returns.
+  /// Sets the handler for requests from other nodes; it must not block. Pass {} to remove it: it is not called after this returns.
   virtual void answer_by(handler h) = 0;
 };
 

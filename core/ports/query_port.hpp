@@ -21,10 +21,10 @@ inline const resource_declaration& resource_of(const system_declaration& system,
   return c.view ? system.views[c.index].resource : *system.contexts[c.index].resource;
 }
 
-/// A row, that there is none, or why neither is known. Called once, on any thread. Must not block or throw.
+/// Receives the row, nullopt if it does not exist, or an error. Called once, on any thread. Must not block or throw.
 using row_handler = std::function<void(result<std::optional<stored_row>>)>;
 
-/// Thrown by a query that was ended, as it took too long: what would have come is not known, and it may be asked again.
+/// Thrown when a query is aborted for taking too long. It can be retried.
 class query_refused : public std::runtime_error {
  public:
   explicit query_refused(rejection why) : std::runtime_error(why.detail), why_(std::move(why)) {}
@@ -39,7 +39,8 @@ class query_port {
   virtual ~query_port() = default;
 
   virtual const system_declaration& system() const noexcept = 0;
-  /// Of which history the offsets are: 16 hexadecimal digits. Made with the data, and anew by every restore. Empty before the start.
+  /// The id of the history that offsets refer to: 16 hexadecimal digits, generated with the data and by every restore. Empty before
+  /// startup.
   virtual std::string_view history() const noexcept = 0;
 
   /// Each of these three throws query_refused.
@@ -50,25 +51,25 @@ class query_port {
   virtual result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                             const page_request& request) const = 0;
 
-  /// Queries may not see yet what others were told: await_linearizable() first.
+  /// Whether queries may miss acknowledged changes. If so, call await_linearizable() first.
   virtual bool may_lag() const noexcept { return false; }
-  /// Calls `go`, on any thread, once queries see everything that was acknowledged before this call; or says why that cannot be known.
+  /// Calls `go`, on any thread, once queries see everything that was acknowledged before this call, or with an error.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) { go(std::nullopt); }
-  /// The same for a caller that reads nothing but what belongs to this number.
+  /// Like await_linearizable(), for reads of this aggregate number only.
   virtual void await_linearizable_of(std::uint64_t /*id*/, std::function<void(std::optional<rejection>)> go) {
     await_linearizable(std::move(go));
   }
-  /// The same for a caller that can do without some shards: `go` gets those for which it cannot be known. Refused where that is all.
+  /// Like await_linearizable(), for partial results. `go` receives the unavailable shards, or an error if all are unavailable.
   virtual void await_available_shards(std::function<void(result<shard_mask>)> go) {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }
 
-  /// Queries ask other nodes and wait for them, so they are not for an io thread. `id`: those for what belongs to this number.
+  /// Whether queries block on other nodes, and so must not run on an io thread. `id` limits the check to that aggregate number.
   virtual bool queries_wait(std::optional<std::uint64_t> /*id*/) const noexcept { return false; }
-  /// await_linearizable_of() and get() in one, and nobody waits.
+  /// Combines await_linearizable_of() and get() without blocking.
   virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id)); }
 
-  /// For how long queries may lack what others were told, at the most.
+  /// The maximum staleness of queries.
   virtual std::int64_t lag_ms() const noexcept { return 0; }
 };
 

@@ -14,8 +14,8 @@ namespace crema {
 
 /// How one request ended.
 struct exchange_report {
-  std::optional<http_response> response = {};  ///< nothing: there was none, or its body is not complete
-  std::string trouble = {};                    ///< then why, for operators
+  std::optional<http_response> response = {};  ///< nullopt if the response is missing or incomplete
+  std::string trouble = {};                    ///< the cause, for operators
   bool may_have_left = true;                   ///< false only if no byte of the request can have reached the service
   bool is_misconfigured = false;               ///< it was not sent, because a setting is missing; `trouble` names it
   std::optional<std::chrono::milliseconds> retry_after = {};

@@ -1,5 +1,5 @@
-// What operators can ask only of the leader of one shard. Another node refuses, or throws query_refused, and names the leader.
-// Thread-safe. The OpenAPI document has the shapes of the reports.
+// Management operations available only on a shard's leader. Another node refuses, or throws query_refused, and names the leader.
+// Thread-safe. The OpenAPI document describes the reports.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@
 
 namespace crema {
 
-/// What an operator wants of a node of the cluster.
+/// An operator's action on a cluster node.
 enum class node_change : std::uint8_t {
-  remove,  ///< it is gone for good
-  drain,   ///< it is to be stopped: it leads no more, and is not ready for requests
-  add,     ///< it is drained, and is to do its part again
-  lead     ///< it takes over
+  remove,  ///< remove it permanently
+  drain,   ///< prepare it for shutdown: it gives up leadership and reports not ready
+  add,     ///< return a drained node to service
+  lead     ///< transfer leadership to it
 };
 
 class shard_operations {
@@ -32,11 +32,11 @@ class shard_operations {
   virtual nlohmann::json inspect(std::string_view report) const = 0;
   /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
   virtual nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
-  /// What is open in one context, or in all of them: pending steps, and durable messages that nobody has consumed. Each with why and
-  /// since when; what is wrong comes first, then what is oldest, 100 at the most. May take some 100 ms.
+  /// List the pending steps and the unconsumed durable messages of one context or all, each with its reason and age. At most 100 entries:
+  /// problems first, then the oldest. May take on the order of 100 ms.
   virtual nlohmann::json holds(std::optional<std::uint16_t> context) const = 0;
   virtual nlohmann::json outbox(std::optional<std::uint16_t> context) const = 0;
-  /// The same for one external service, or for all that are used: how each is doing, and its calls that have no result yet.
+  /// Lists the status and pending calls of one external service, or of all that are in use.
   virtual nlohmann::json calls(std::optional<std::uint16_t> service) const = 0;
   virtual void change_node(const std::string& /*name*/, node_change /*what*/, std::function<void(std::optional<rejection>)> done) {
     done(rejection::not_found("This node is standalone; set cluster.node to run it in a cluster."));
@@ -51,9 +51,9 @@ class shard_operations {
   virtual void resolve_call(call_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
   /// Ends the pause after a restore, of one service or of all. It succeeds where there is none.
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
-  /// The fault as it is listed then, with its id. Refused where faults are not enabled, or with the field at fault.
+  /// Returns the new fault with its id. Rejected if fault injection is disabled or a field is invalid.
   virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;
-  /// One, or all of them: how many there were.
+  /// Removes one fault or all, and returns how many were removed.
   virtual std::size_t remove_faults(std::optional<std::uint64_t> id) = 0;
 };
 

@@ -1,5 +1,4 @@
-// The port through which a system's views and events go to another database, for people who live in SQL.
-// Adapter: app/outbound/postgresql_copy.*.
+// The port through which a system's views and events are copied to a SQL database. Adapter: app/outbound/postgresql_copy.*.
 #pragma once
 
 #include <cstdint>
@@ -13,26 +12,25 @@
 
 namespace crema {
 
-/// The database is away, or refused something. What was not committed is to be told again. what() is for operators.
+/// The database is unreachable or rejected an operation. Uncommitted changes must be sent again. what() is for operators.
 struct copy_failed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// One thread uses it, and may wait for the database. Every method but close() throws copy_failed.
+/// Not thread-safe. Methods may block on the database. Every method but close() throws copy_failed.
 class view_copy {
  public:
   virtual ~view_copy() = default;
 
-  /// Connects, and goes on where the last commit ended: returns its checkpoint, or nothing for a new copy. What was made of another
-  /// `history`, or of other declarations, stays to be read until the new copy has caught up.
-  /// Whatever waits for the database fails soon after `stop`, until close().
+  /// Connects, and returns the checkpoint of the last commit, or "" for a new copy. A copy of another `history` or declaration stays
+  /// readable until the new one has caught up. After `stop`, blocking calls fail promptly until close().
   virtual std::string open(std::string_view history, const std::stop_token& stop) = 0;
-  /// Another database connection, or another node, may go on.
+  /// Releases the copy, so that another connection or node can continue it.
   virtual void close() noexcept = 0;
-  /// What is there does not go together with the journal: the next open() begins a new copy.
+  /// Abandons a copy that does not match the journal. The next open() starts a new one.
   virtual void give_up() = 0;
 
-  /// The rows of a view as they are with all changes; valid until the next open().
+  /// The rows of a view, including uncommitted changes; valid until the next open().
   virtual row_store& rows_of(const view_declaration& view) = 0;
   virtual void add(const stored_event& event) = 0;
 

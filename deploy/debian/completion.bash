@@ -1,4 +1,4 @@
-# Completes crema's commands and options, as `crema … --help` lists them, and the names of settings behind --set.
+# Completes crema's commands and options, as `crema … --help` lists them, and the names of settings after --set.
 _crema() {
   local word=$2 help commands=()
   COMPREPLY=()

@@ -23,7 +23,7 @@ data:
       "security.insecure": true
     }
 ---
-# Machines are emptied one after the other.
+# Machines are drained one at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -71,7 +71,7 @@ spec:
               app.kubernetes.io/instance: crema
               app.kubernetes.io/component: node
 ---
-# The door: any node that is ready.
+# The HTTP API, served by any ready node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -89,7 +89,7 @@ spec:
   ports:
     - {name: http, port: 8080, targetPort: http}
 ---
-# A name for each node. They have to find each other before any of them is ready.
+# A DNS name for each node. Nodes must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -120,7 +120,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: crema-nodes
-  # A cluster begins once all of its nodes are there: none would be ready before the next one is started.
+  # A cluster bootstraps only once all nodes run, so an ordered start would never finish.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -146,7 +146,7 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # SIGTERM is all that a node needs: it says that it is not ready, finishes what it has, and hands over the lead.
+      # On SIGTERM, a node reports not ready, finishes its requests and transfers its leadership.
       terminationGracePeriodSeconds: 55
       affinity:
         podAntiAffinity:
@@ -177,7 +177,7 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: links, containerPort: 7000}
-          # A start may have to read much again. A node that only waits for others is alive: to restart it would help nobody.
+          # Recovery may take long. A node that is waiting for its peers is alive, and a restart would not help.
           startupProbe:
             httpGet:
               path: /actuator/health/liveness
@@ -192,7 +192,7 @@ spec:
               scheme: HTTP
             periodSeconds: 10
             timeoutSeconds: 5
-          # While the nodes elect a leader, none is ready. That takes a second or two, and requests wait for it: three failures bridge it.
+          # No node is ready during an election. It takes a second or two, and requests wait, so allow three failures.
           readinessProbe:
             httpGet:
               path: /actuator/health/readiness

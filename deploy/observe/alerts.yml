@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. Each is about something that somebody has to do: `description` says what, and `runbook_url` is the page of this
-# source tree that says more. To scrape nodes, give their job a name with "crema" in it. Each cluster needs its own job, or namespace.
+# Alert rules for Prometheus. Each requires an action: `description` states it, and `runbook_url` is the page of this source tree with the
+# details. To scrape nodes, give their job a name with "crema" in it. Each cluster needs its own job, or namespace.
 groups:
   - name: crema
     rules:

@@ -37,7 +37,7 @@ ANSWER_TIME = "Response time", "s", quantiles("crema_http_request_seconds")
 COMMIT_TIME = "Commit duration", "s", quantiles("crema_journal_commit_seconds")
 OUTBOX = "Waiting durable messages", "short", {CONTEXT: gauge("crema_outbox_depth", *BY_CONTEXT)}
 
-# Of each dashboard: its title, its counts of what must be 0, and its panels: title, unit, {legend: expression}, and the names of states.
+# For each dashboard: its title, its counts that must be 0, and its panels: title, unit, {legend: expression}, and the names of states.
 DASHBOARDS = {
     "overview": ("Crema", {
         "Nodes down": "count(up) - sum(up)",

@@ -1,4 +1,4 @@
-# For docker-compose.yml: whichever of these nodes run are found by their names.
+# For docker-compose.yml: discovers the running nodes by name.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

@@ -12,7 +12,7 @@ namespace {
 using partition_list = std::vector<fetched_partition>;
 using seen_partitions = std::set<std::pair<const feed::topic*, std::int64_t>>;
 
-// What waits is counted, not measured; also for fetch.min.bytes.
+// Pending bytes are estimated from the record count, also for fetch.min.bytes.
 constexpr std::uint64_t usual_record_bytes = 300;
 constexpr std::int16_t first_version_with_zstd = 10;
 

@@ -15,7 +15,7 @@ using feed::group_error;
 
 constexpr const char* consumer = "consumer";  // the only type of group
 
-// A client that joins a group, or removes a member, can keep events from the others. So it must be allowed all that they read.
+// A client that joins a group, or removes a member, can keep events from the others. So it needs permission for every topic that they read.
 bool may_use(const request& r, const feed::consumer_group* g) {
   bool reads_any = false;
   for (const auto& t : r.at.events.topics().all()) {

@@ -51,7 +51,7 @@ class connection : public std::enable_shared_from_this<connection> {
     if (owner_.open.size() >= owner_.shared.settings.connections_max) return refuse("The limit kafka.connectionsMax is reached.");
     owner_.open.insert(shared_from_this());
     owner_.open_gauge.add(1);
-    close_after(limits().request_read_timeout_ms);  // until it is let in, nothing prolongs this
+    close_after(limits().request_read_timeout_ms);  // not extended until the client is authenticated
     is_let_in_ = !owner_.shared.people.asks();
     const auto tls = owner_.http_server.tls();
     if (!tls) return read_size();
@@ -105,7 +105,7 @@ class connection : public std::enable_shared_from_this<connection> {
     fill(0, &connection::read_request);
   }
 
-  // A client that is not let in yet has only a token to send, as in the headers of HTTP.
+  // An unauthenticated client has only a token to send, as in the headers of HTTP.
   void read_request() {
     const auto size = read_big_endian(bytes_);
     if (size > (is_let_in_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))

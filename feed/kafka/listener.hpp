@@ -1,7 +1,7 @@
 // Kafka's protocol for readers of the event feed: docs/kafka.md. Start here.
 //
-// One thread serves the sockets, and waits for nothing else. Each request goes to the feed's thread (requests.hpp). A connection has one
-// request at a time, as with Kafka. Certificate, people and time-outs are those of the HTTP server.
+// One thread serves the sockets and blocks on nothing else. Each request runs on the feed's thread (requests.hpp). As in Kafka, a
+// connection handles one request at a time. The certificate, authentication and timeouts are the HTTP server's.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace crema::kafka {
 
 class listener {
  public:
-  /// Takes the address; throws std::runtime_error where it cannot be had. What it is given outlives it.
+  /// Binds the address, or throws std::runtime_error. The arguments must outlive the listener.
   listener(const listener_settings& settings, feed::event_feed& events, const http::server& beside, telemetry::metrics& metrics);
   /// Also stops the feed, whose work refers to it.
   ~listener();
@@ -23,7 +23,7 @@ class listener {
 
   /// Once the systems have started.
   void start();
-  /// Closes all connections: their clients go to another node, or come again. Safe to call twice.
+  /// Closes all connections: their clients go to another node, or reconnect. Safe to call twice.
   void stop();
 
  private:

@@ -15,7 +15,7 @@ class record_batch {
   /// `history`: of the events' positions.
   explicit record_batch(std::string_view history) : position_(std::string(history) + "-"), causation_(position_) {}
 
-  /// Offsets follow each other. Returns how many bytes the batch has grown.
+  /// Offsets must be consecutive. Returns how many bytes the batch has grown.
   std::size_t add(const system_declaration& system, const feed::partition_event& e);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   /// Before compression.

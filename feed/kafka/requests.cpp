@@ -47,7 +47,7 @@ encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32
                          out.get<std::string>());
 }
 
-// who a client is, by SASL or by its certificate. The people and the rules are those of GET /events.
+// Authentication by SASL or certificate. The principals and rules are those of GET /events.
 
 constexpr const char *plain = "PLAIN", *oauth_bearer = "OAUTHBEARER";
 
@@ -62,7 +62,7 @@ std::string token_in(std::string_view message, std::string_view mechanism) {
   return std::string(message.substr(0, message.find('\1')));
 }
 
-// Empty: it is let in.
+// The reason for refusal; empty if the client is admitted.
 std::string judge(request& r) {
   http::request shown;
   shown.certificate_name = r.from->certificate_name;
@@ -85,7 +85,7 @@ void sasl_handshake(const request_ptr& r) {
       !is_known);
 }
 
-// Ends the exchange that a handshake began. Empty: the client is let in.
+// Ends the exchange that a handshake began. Empty: the client is admitted.
 std::string sign_in(request& r, std::string_view message) {
   r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
   auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER." : judge(r);
@@ -111,13 +111,13 @@ void sasl_authenticate(const request_ptr& r) {
   }
   if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes")); !why.empty())
     return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
-  // Clients come again with a new token before this time. Some count it in 32 bits.
+  // Clients reauthenticate before this time. Some store it in 32 bits.
   constexpr std::int64_t lifetime_s_max = 86'400;
   const auto left_s = r->who ? std::clamp<std::int64_t>(r->who->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
   r->answer({{"error_message", nullptr}, {"session_lifetime_ms", left_s * 1000}});
 }
 
-// the nodes as brokers. Each answers for every partition; clients are sent to the leader of its shard, which has events first.
+// Nodes as brokers. Each serves every partition; clients are directed to the shard's leader, which has new events first.
 
 // FNV-1a of the node's name, so that all nodes agree, also about one that is down. Java's client counts a coordinator's id down from 2^31,
 // so ids stay below 2^30.
@@ -127,7 +127,7 @@ std::int32_t broker_id(std::string_view name) noexcept {
   return static_cast<std::int32_t>(hash % 1'000'000'000U);
 }
 
-// Of the shard's replicas, as this node knows them. Null: the node stands alone.
+// Of the shard's replicas, as this node knows them. Null: the node is standalone.
 tree status_of(const feed::event_feed& events, std::uint32_t shard) {
   auto& whole = *events.systems().front().door;
   return whole.others() == nullptr ? tree() : whole.shard(shard).cluster_status();
@@ -137,7 +137,7 @@ bool votes(const tree& member) { return member.at("role") == "leader" || member.
 bool has_replica(const tree& member) { return votes(member) || member.at("role") == "learner"; }
 
 struct live_node {
-  std::string name;     // its address, where it stands alone
+  std::string name;     // its address, if it is standalone
   std::string address;  // empty: it is no broker
   std::vector<std::uint32_t> leads;
 

@@ -1,5 +1,5 @@
-// A request of Kafka's protocol on its way to its answer, and the handlers by the file that they are in. Which request is whose, and in
-// which versions: requests.cpp. All of it runs on the feed's thread.
+// A Kafka request in progress, and the handlers, grouped by source file. requests.cpp maps APIs and versions to handlers. Everything runs
+// on the feed's thread.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,7 @@ namespace crema::kafka {
 /// such a tree may be any bytes, so it is never printed as JSON.
 using tree = nlohmann::json;
 
-/// Of up to four bytes, the highest first.
+/// Reads up to four bytes.
 std::uint32_t read_big_endian(std::string_view bytes) noexcept;
 
 enum class message_kind : std::uint8_t { request, subscription, assignment };
@@ -76,13 +76,13 @@ struct fetched_partition {
   std::uint64_t count = 0;  ///< of the records
 };
 
-/// What is known of one connection.
+/// The state of one connection.
 struct client {
   std::string host;
-  std::string certificate_name;        ///< which it has proven to have; empty: none
+  std::string certificate_name;        ///< from the verified client certificate; empty: none
   std::string mechanism;               ///< of a SASL exchange that is under way
   bool sends_bare_token = false;       ///< next, and not in a request: as after version 0 of SaslHandshake
-  std::string token;                   ///< or API key; judged anew with each request
+  std::string token;                   ///< or API key; verified with each request
   std::atomic<bool> has_left = false;  ///< set by the sockets' thread
   std::size_t fetches = 0;
   std::vector<fetched_partition> read_ahead;  ///< what it will probably ask for next
@@ -91,7 +91,7 @@ struct client {
 struct reply {
   encoded_frame bytes;
   bool closes = false;     ///< the connection, after these bytes
-  bool is_let_in = false;  ///< the client has proven who it is, or need not
+  bool is_let_in = false;  ///< authenticated, or no authentication is required
 };
 
 /// A request that goes without an answer ends its connection. The client then connects again, perhaps to another node.
@@ -110,9 +110,9 @@ struct request {
   request(const request&) = delete;
   request& operator=(const request&) = delete;
 
-  /// Once.
+  /// Call at most once.
   void answer(const tree& response, bool closes = false);
-  /// For what the protocol has no words for. One line a second at the most, as anybody can cause them.
+  /// Logs an error that the protocol cannot express. At most one line per second, since any client can cause one.
   void warn(const std::string& why) const;
 };
 using request_ptr = std::shared_ptr<request>;
@@ -122,10 +122,10 @@ void handle(const request_ptr& r, std::string_view frame);
 /// Empty for null.
 std::string text_at(const tree& in, const char* name);
 
-/// Sets `who`. False: the client has to prove who it is, and has not.
+/// Sets `who`. Returns false if the client must authenticate and has not.
 bool identify(request& r);
 bool may_read(const request& r, const feed::topic& t);
-/// Into the audit log.
+/// Writes a denial to the audit log.
 void note_refusal(const request& r, unsigned status, const std::string& what);
 struct named_topic {
   const feed::topic* is = nullptr;  ///< nullptr: `why` says why not
@@ -133,7 +133,7 @@ struct named_topic {
 
   error error_of(std::int64_t partition) const { return is != nullptr && !is->has(partition) ? error::unknown_topic_or_partition : why; }
 };
-/// If it is there, and the client may read it.
+/// Finds the topic, if it exists and the client may read it.
 named_topic find_topic(const request& r, const std::string& name);
 
 // fetch.cpp

@@ -1,4 +1,4 @@
-// What Kafka's listener may be told. Meanings and bounds are in config/settings.cpp; the defaults are these.
+// Kafka listener settings and their defaults. Descriptions and bounds are in config/settings.cpp.
 #pragma once
 
 #include <cstddef>

@@ -12,7 +12,7 @@
 
 namespace crema::http {
 
-/// A link has it as "ID.KEY", and the token of a session as "device.ID.KEY".
+/// Written as "ID.KEY" in a sign-in link, and as "device.ID.KEY" in a session token.
 struct device_key {
   static constexpr std::string_view token_prefix = "device.";
 
@@ -27,7 +27,7 @@ class device_list {
  public:
   using person_ptr = std::shared_ptr<const identity::person>;  ///< null: no device has this session
 
-  /// The door outlives it. Throws std::invalid_argument if its system declares no devices.
+  /// `door` must outlive this object. Throws std::invalid_argument if its system declares no devices.
   explicit device_list(query_port& door);
 
   collection_ref rows() const noexcept { return rows_; }

@@ -17,7 +17,7 @@ namespace crema::http {
 
 namespace {
 
-// `lasts_s`: nothing: as long as the browser runs.
+// Without `lasts_s`, the cookie lasts until the browser exits.
 std::optional<std::string> cookie_line(std::string_view name, std::string_view value, std::string_view path, std::string_view same_site,
                                        std::optional<std::int64_t> lasts_s) {
   if (name.size() + 1 + value.size() > cookie_bytes_max) return std::nullopt;
@@ -219,7 +219,7 @@ std::variant<person_ptr, problem> doorkeeper::admit(const request& r) const {
   if (r.device) return r.device;
   if (has_devices_ && sent.starts_with(device_key::token_prefix))
     return admitted({nullptr, "This device is signed out. Ask a manager for a new link."});
-  // A gateway's certificate says nothing of those for whom it asks.
+  // A gateway's certificate does not identify the clients behind it.
   const bool shows_own = machines_ && !r.certificate_name.empty() && !was_forwarded(r);
   if (sent.empty() && !shows_own) return unauthorized("Send a token or an API key: 'Authorization: Bearer …'.");
   return sent.empty() ? admitted(machines_->judge_certificate(r.certificate_name, r.now.ms / 1000)) : admit(sent, r.now);
@@ -246,7 +246,7 @@ std::variant<doorkeeper::issued, problem> doorkeeper::choose(const issuer_client
   return not_allowed("You have signed in, but the issuer's tokens are not accepted here: " + v.refused);
 }
 
-// One that is wrong keeps nobody else's from being read.
+// An invalid file does not prevent the others from being reloaded.
 void doorkeeper::reload() {
   std::exception_ptr failure;
   const auto read = [&](auto& part) {

@@ -1,5 +1,5 @@
-// Who is let in: people by their tokens, machines by API keys and certificates, operators by the management token; and what web pages may
-// do (session cookie, CSRF check, CORS). docs/access.md. Any thread.
+// Authentication: users by token, machines by API key or certificate, operators by the management token. Also browser security: the session
+// cookie, CSRF check and CORS. docs/access.md. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,9 @@
 
 namespace crema::http {
 
-/// The cookies of a browser that signs in. The session's carries the token, so that each node of a cluster knows it, and none has to keep
-/// sessions (docs/adr/0059).
+/// The sign-in cookies. The session cookie carries the token itself, so any node can verify it and none stores sessions (docs/adr/0059).
 inline constexpr std::string_view session_cookie = "crema-session", attempt_cookie = "crema-sign-in";
-inline constexpr std::size_t cookie_bytes_max = 4096;  ///< name and value: a browser drops longer ones without a word
+inline constexpr std::size_t cookie_bytes_max = 4096;  ///< name and value: a browser silently drops longer ones
 
 inline constexpr std::string_view too_long_for_a_cookie =
     "it exceeds a browser's cookie limit (4 KiB). Request a token with fewer claims; programs can send it unchanged.";
@@ -31,35 +30,35 @@ inline constexpr std::string_view too_long_for_a_cookie =
 /// The value of a cookie that was sent; empty: there is none.
 std::string_view cookie_value(const request& r, std::string_view name) noexcept;
 
-/// The token that tells who sends the request: the one in Authorization, or else that of the session. Empty: there is none.
+/// The request's token: from the Authorization header, or else from the session cookie. Empty if there is none.
 std::string_view token_of(const request& r) noexcept;
-/// Only the one in Authorization.
+/// The token from the Authorization header only.
 std::string_view bearer_token(const request& r) noexcept;
-/// Whether it says by something who sends it, or signs in: to try that costs more than to ask.
+/// Whether the request carries credentials or signs in. A failed attempt counts extra against the rate limit.
 bool tries_to_prove(const request& r) noexcept;
 
-/// The header line that begins the session. Nothing: the token is too long for a cookie. `path`: below which the browser sends it.
+/// The Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path`: the cookie's Path.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
 /// The same for a device, whose cookie outlasts the browser's process.
 std::string begin_device_session(std::string_view token, std::string_view path);
 std::string end_session(std::string_view path);
-/// Of an attempt to sign in at the issuer, whose site the browser comes back from. 0 seconds: it ends. Nothing: it is too long.
+/// The Set-Cookie line for a sign-in attempt at the issuer. A lifetime of 0 deletes the cookie. Returns nullopt if it is too long.
 std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s);
 
-/// Browsers add the session's cookie by themselves, so it alone proves no wish to change anything: the header `Crema-Page: 1` does.
-/// No page of another origin can send it, unless it is allowed to. Nothing: it is there, or the request changes nothing.
+/// CSRF check. Browsers attach the session cookie automatically, so a change also needs the header `Crema-Page: 1`, which other origins can
+/// send only if CORS allows it. Returns nullopt if the header is present or the request is read-only.
 std::optional<problem> check_csrf(const request& r);
 
 /// Cross-origin resource sharing (CORS): which web pages of other origins may read this server's answers. Off where no origin is listed.
 class cross_origin {
  public:
-  /// The settings outlive it.
+  /// `settings` must outlive this object.
   explicit cross_origin(const server_settings& settings);
 
-  /// What a browser asks before it sends a page's request: 204 for a page that may, nothing for any other request. It comes without
-  /// credentials, so it is answered before anything asks for some; whether the path takes the method is told by the request itself.
+  /// Returns 204 for a preflight request from an allowed origin, and nullopt for any other request. Preflights carry no credentials, so
+  /// this runs before authentication. The method is checked on the actual request.
   std::optional<response> preflight(const request& r) const;
-  /// Appends the lines that belong to every answer.
+  /// Appends the CORS headers that every response needs.
   void append_lines(std::string& head, const request& r) const;
 
  private:
@@ -69,26 +68,25 @@ class cross_origin {
   bool any_;
 };
 
-/// What acts on a node has to say that it brings JSON, also without a body: no form can, and no page without asking first.
+/// Management requests must declare a JSON content type, even without a body. HTML forms cannot, and scripts need a preflight.
 std::optional<problem> refuse_form(const request& r);
 
-/// Who may manage this node. With a token: any client that sends it. Without one: a program on this machine, and no web page that is open
-/// on it.
+/// Authorizes management requests. If a token is set, admits any client that sends it. Otherwise admits local programs, but not web pages
+/// open on this machine.
 ///
-/// A browser sends a page's requests to any address, so a peer of this machine alone proves nothing. A page of another origin is told by
-/// Origin and Sec-Fetch-Site, which no page can leave out or choose; a page whose own name was made to mean this machine (DNS rebinding)
-/// by Host, which carries that name.
+/// A browser sends a page's requests to any address, so a local peer address proves nothing. Cross-origin pages are detected by Origin and
+/// Sec-Fetch-Site, which a page cannot omit or forge. DNS rebinding is detected by the Host header.
 class management_guard {
  public:
   /// An empty token: there is none.
   explicit management_guard(std::string token) : token_(std::make_shared<const std::string>(std::move(token))) {}
 
-  /// Replaces the token: the next request is held to this one. Any thread.
+  /// Replaces the token for all later requests. Thread-safe.
   void set_token(std::string token);
 
-  /// Whether the request brings the token; false where there is none.
+  /// Whether the request carries the token; false if none is set.
   bool knows(const request& r) const;
-  /// Why this request may not manage; nothing: it may.
+  /// The reason to deny management access, or nullopt to allow it.
   std::optional<problem> refuse(const request& r) const;
 
  private:
@@ -98,26 +96,26 @@ class management_guard {
   std::shared_ptr<const std::string> token_;
 };
 
-using person_ptr = std::shared_ptr<const identity::person>;  ///< null: nobody is asked for an identity
+using person_ptr = std::shared_ptr<const identity::person>;  ///< null: authentication is off
 
-/// The guest whose key the request has, or why that is no key.
+/// The guest that the request's key identifies, or why the key is invalid.
 std::variant<person_ptr, problem> admit_guest(const request& r);
 
-/// All systems of a server have the same one.
+/// The authenticator, shared by all systems of a server.
 class doorkeeper {
  public:
   /// Throws std::invalid_argument, which names the setting.
   explicit doorkeeper(const server_settings& settings, issuer_link link = {});
 
   bool asks() const noexcept { return judge_ != nullptr || machines_ != nullptr || has_devices_; }
-  /// Who sends the request, or why the sender is not let in.
+  /// Returns the request's principal, or why authentication failed.
   std::variant<person_ptr, problem> admit(const request& r) const;
-  /// Who has this token or API key, which must not be empty, or why it does not count. Only where somebody is asked.
+  /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
   std::variant<person_ptr, problem> admit(std::string_view token, timestamp now) const;
-  /// From now on this token does not count here. An API key goes on to: it is a program's.
+  /// Revokes the token on this node. API keys belong to programs, and stay valid.
   void sign_out(std::string_view token, timestamp now);
 
-  /// Where people can sign in by a browser; null: nowhere.
+  /// The issuer for browser sign-in, or null.
   const std::shared_ptr<const issuer_client>& issuer() const noexcept { return issuer_; }
   /// True once for each attempt.
   bool use(const identity::sign_in_attempt& attempt, timestamp now) { return used_.add(attempt.text(), attempt.until_s(), now.ms / 1000); }
@@ -125,20 +123,20 @@ class doorkeeper {
     std::string token;
     person_ptr who;
   };
-  /// Which of the tokens that the issuer gave for this attempt counts here: the one for access if it does, as that has the roles with most
-  /// issuers, or else the other.
+  /// Selects the session token from the issuer's response: the access token if it is valid here, since most issuers put the roles there;
+  /// otherwise the ID token.
   std::variant<issued, problem> choose(const issuer_client::tokens& given, const identity::sign_in_attempt& attempt, timestamp now) const;
 
   /// Reads keys and machines again. Throws as the constructor does; then the old ones stay.
   void reload();
-  /// For the audit log: who sends the request, as its token says. Empty: not known.
+  /// The caller's name from its token, for the audit log. Empty if unknown.
   std::string name_of_caller(const request& r) const;
 
   management_guard management;
 
  private:
   const bool has_devices_;
-  const std::unique_ptr<identity::token_judge> judge_;      // null: no token counts
+  const std::unique_ptr<identity::token_judge> judge_;      // null: tokens are not accepted
   const std::unique_ptr<identity::machine_list> machines_;  // null: there are none
   const std::shared_ptr<const issuer_client> issuer_;
   identity::revocation_list used_;  // attempts to sign in

@@ -1,7 +1,7 @@
-// The issuer of tokens as people sign in there by a browser: OpenID Connect's authorization code with PKCE. Asks nobody but through its
-// port; app/commands/issuer.* puts the network behind it.
+// Browser sign-in at the token issuer: OpenID Connect's authorization code flow with PKCE. All I/O goes through a port, which
+// app/commands/issuer.* implements.
 //
-// What the issuer says of itself is asked for each time: nothing has to be kept fresh, and a browser is not sent to one that is away.
+// The issuer's discovery document is fetched each time. So no cache needs refreshing, and no browser is sent to an issuer that is down.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ struct issuer_request {
 };
 struct issuer_answer {
   unsigned status = 0;
-  std::string trouble;  ///< why there is none; empty: there is one
+  std::string trouble;  ///< why there is no response; empty if there is one
   std::string body;
 };
 /// Carries out a request without waiting for it. `done` is called once, on any thread, and must not throw.
@@ -38,16 +38,16 @@ class issuer_client : public std::enable_shared_from_this<issuer_client> {
       : url_(std::move(url)), settings_(std::move(settings)), link_(std::move(link)) {}
 
   const std::string& client_id() const noexcept { return settings_.client_id; }
-  /// The page on which somebody signs in. `back`: where the issuer sends the browser afterwards.
+  /// Finds the URL of the sign-in page. `back`: the redirect URI.
   void find_page(const identity::sign_in_attempt& attempt, const std::string& back, const taker<std::string>& done) const;
   struct tokens {
     std::string id, access;  ///< as they came; nothing is checked
   };
-  /// What the code is worth, which counts once. `back`: as above.
+  /// Exchanges the single-use authorization code for tokens. `back`: the redirect URI.
   void redeem(const std::string& code, const identity::sign_in_attempt& attempt, const std::string& back, const taker<tokens>& done) const;
 
  private:
-  /// The URL that the issuer's description has under this name.
+  /// Looks up the named URL in the issuer's discovery document.
   void find_endpoint(const char* name, const taker<std::string>& done) const;
 
   const std::string url_;

@@ -28,7 +28,7 @@ rate_limiter::bucket& rate_limiter::refill(bucket& b, std::int64_t now_ms) const
 rate_limiter::bucket& rate_limiter::find(shard& s, std::uint64_t key, std::int64_t now_ms) {
   if (const auto at = s.buckets.find(key); at != s.buckets.end()) return at->second;
   if (s.buckets.size() >= clients_max / shard_count) {
-    if (now_ms - s.swept_at_ms < 1000) return s.shared;  // a flood must not buy a sweep with each request
+    if (now_ms - s.swept_at_ms < 1000) return s.shared;  // a flood must not trigger a sweep per request
     s.swept_at_ms = now_ms;
     for (auto at = s.buckets.begin(); at != s.buckets.end();)
       at = refill(at->second, now_ms).tokens >= static_cast<double>(burst_) ? s.buckets.erase(at) : std::next(at);

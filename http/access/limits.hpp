@@ -1,4 +1,4 @@
-// What one client may take: requests a second (by address, by role), and requests at once. Time comes in with each call. Any thread.
+// Per-client limits: requests per second (by address or role), and concurrent requests. The caller passes in the time. Thread-safe.
 #pragma once
 
 #include <array>
@@ -26,8 +26,8 @@ inline bool try_enter(std::atomic<std::size_t>& count, std::size_t limit) noexce
   return false;
 }
 
-/// A token bucket for each client, `clients_max` at most. When they are used up and none of them is full again, newcomers share one, so
-/// that a flood of addresses costs the newcomers and not the memory.
+/// One token bucket per client, up to `clients_max`. If all are in use and none has refilled, new clients share one bucket. So a flood of
+/// addresses throttles new clients instead of exhausting memory.
 class rate_limiter {
  public:
   static constexpr std::size_t clients_max = 65536;
@@ -43,9 +43,9 @@ class rate_limiter {
     std::int64_t retry_after_ms = 0;
   };
   verdict take(std::string_view address, std::int64_t now_ms);
-  /// `client`: a hash of who it is.
+  /// `client`: a hash of the client's identity.
   verdict take(std::uint64_t client, std::int64_t now_ms);
-  /// Counts as so many requests more; a negative number gives some back.
+  /// Charges additional requests; a negative number is a refund.
   void charge(std::string_view address, double requests, std::int64_t now_ms);
   bool on() const noexcept { return rate_ > 0; }
 
@@ -70,13 +70,13 @@ class rate_limiter {
   std::array<shard, shard_count> shards_;
 };
 
-/// A hash of an address, as a client has it: an IPv6 client owns a /64, and could use each of its addresses once.
+/// Hashes a client address. IPv6 addresses are grouped by /64, since one client could use a new address for each request.
 std::uint64_t client_at(std::string_view address);
 
-/// 429 where the request is not allowed. In any case `lines` become the header lines that tell the client what it has left.
+/// Returns 429 if the request is over the limit. Always sets `lines` to the headers that report the remaining quota.
 std::optional<problem> refuse_over_limit(const rate_limiter::verdict& v, std::string& lines);
 
-/// How many requests a second a person may send, by role: security.rateLimits.
+/// The request rate limit of each principal, by role: security.rateLimits.
 class role_rate_limits {
  public:
   /// `by_role`: "customer=5".
@@ -94,7 +94,7 @@ class role_rate_limits {
   std::vector<role_limit> all_;
 };
 
-/// A hash of who it is, never 0. `token` stands in where there is no name.
+/// A non-zero hash of the principal. Uses `token` if the principal has no name.
 std::uint64_t client_of(const identity::person& who, std::string_view token);
 
 /// How many requests under way and event streams each client has open: http.inFlightPerClientMax.
@@ -103,7 +103,7 @@ class open_requests {
   /// 0: no limit.
   explicit open_requests(std::size_t per_client_max) : max_(per_client_max) {}
 
-  /// One of a client's requests, as long as this lives.
+  /// Counts as one open request for its lifetime.
   class place {
    public:
     place() = default;
@@ -124,7 +124,7 @@ class open_requests {
     std::uint64_t client_ = 0;
   };
 
-  /// `client`: a hash of who it is. Nothing: it has as many as it may have.
+  /// `client`: a hash of the client's identity. Returns nullopt if the client is at its limit.
   std::optional<place> enter(std::uint64_t client);
   std::size_t per_client_max() const noexcept { return max_; }
 

@@ -35,7 +35,7 @@ std::optional<scalar> own_value(const identity::person& who, const field_spec& f
   const auto claim = who.claims.find(std::string(field.name));
   if (claim == who.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;
   text = claim->is_string() ? claim->get<std::string>() : dump_json(*claim);
-  if (text.empty()) return std::nullopt;  // it would own every row that belongs to nobody
+  if (text.empty()) return std::nullopt;  // it would match every row without an owner
   const auto value = from_text(field, text);
   return value ? std::optional(*value) : std::nullopt;
 }

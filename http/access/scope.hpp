@@ -1,4 +1,4 @@
-// The scope of a person in a collection: which rows it covers, by the grants of its declaration. Pure.
+// A principal's scope in a collection: the rows that the declared grants cover. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace crema::http {
 
 struct scope {
   bool all = false;
-  std::vector<std::size_t> own;  ///< else rows in which one of these fields is the person's own
+  std::vector<std::size_t> own;  ///< else rows in which one of these fields matches the principal
   bool nothing() const noexcept { return !all && own.empty(); }
 };
 
@@ -24,11 +24,11 @@ scope scope_of(const identity::person& who, const resource_declaration& into, st
 /// Whether the role `anonymous` has a grant here.
 bool has_guests(const resource_declaration& resource);
 
-/// A context whose events the person may not all read: the one that is named, or any. nullptr: there is none.
+/// A context with events that the principal may not read: the named one, or any if none is named. nullptr if there is none.
 const context_declaration* unreadable_context(const identity::person& who, const system_declaration& system,
                                               std::optional<std::uint16_t> context);
 
-/// What the person's token says of this field; the scalar lives as long as the person. Nothing: it does not say, or something impossible.
+/// The principal's claim for this field, valid as long as the principal. Returns nullopt if the claim is missing or invalid.
 std::optional<scalar> own_value(const identity::person& who, const field_spec& field, std::string& text);
 
 /// Whether a row is in scope; also a command, whose fields have the same names.

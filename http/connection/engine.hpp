@@ -1,9 +1,8 @@
-// What the sessions of one server share: threads, router, limits, counters. Internal to http/, but for Kafka's listener.
+// State shared by a server's sessions: threads, router, limits and counters. Used only by http/ and the Kafka listener.
 //
-// Each io thread has a loop of its own, and each connection belongs to one of them: nothing of a connection is ever touched by two
-// threads, so it needs no lock. Ownership: the server and every session hold the engine, so that a late answer finds its loop;
-// only the server stops it.
-// Whatever a handler outside this folder keeps is a weak pointer to a session.
+// Each I/O thread has its own loop, and each connection belongs to one loop, so connections need no locks. The server and every session own
+// the engine, so that a late response still finds its loop; only the server stops it. Handlers outside this folder hold only weak pointers
+// to sessions.
 #pragma once
 
 #include <atomic>
@@ -49,12 +48,12 @@ using timer = net::basic_waitable_timer<steady, net::wait_traits<steady>, execut
 class engine;
 class session;
 
-/// Of "[::1]:8080" without the brackets, and localhost as its address.
+/// Splits a listen address. Removes the brackets of "[::1]:8080", and replaces localhost by its address.
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
-/// Now, for stamps on answers.
+/// The current time, for response timestamps.
 inline timestamp wall_clock() noexcept { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
 
-/// One io thread, and its way in for other threads.
+/// One I/O thread, and its queue for work from other threads.
 class io_loop {
  public:
   executor get_executor() noexcept { return ioc_.get_executor(); }
@@ -91,7 +90,7 @@ class engine : public std::enable_shared_from_this<engine> {
   bool draining() const noexcept { return draining_.load(std::memory_order_acquire); }
   void leave(session* s);
   std::uint64_t next_seed();
-  /// For the next connection; null: the door is in plain text.
+  /// The TLS context for new connections; null for plain text.
   std::shared_ptr<net::ssl::context> tls() const;
   void reload_files();
 
@@ -105,7 +104,7 @@ class engine : public std::enable_shared_from_this<engine> {
   const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
   request_telemetry recorder;
   std::optional<net::thread_pool> slow{std::in_place, 1};
-  /// Where a query that is not for an io thread runs: there, or, if it waits for other nodes, beside others that do.
+  /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   net::thread_pool& pool_for(const query_port& door);
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
@@ -135,7 +134,7 @@ class engine : public std::enable_shared_from_this<engine> {
   std::atomic<std::size_t> refusing_{0};
 
   std::once_flag began_to_wait_;
-  std::optional<net::thread_pool> waiting_;  // for other nodes; begins with the first need
+  std::optional<net::thread_pool> waiting_;  // for queries that wait for other nodes; created on first use
 
   mutable std::mutex tls_mutex_;
   std::shared_ptr<net::ssl::context> tls_;

@@ -187,7 +187,7 @@ void request_parser::on_header_impl(error_code& ec) {
 
 void request_parser::on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code& ec) {
   ec = {};
-  if (length) r_.body.reserve(*length);  // Beast has already held it against the body limit
+  if (length) r_.body.reserve(*length);  // Beast has already checked it against the body limit
 }
 
 std::size_t request_parser::on_body_impl(string_view bytes, error_code& ec) {

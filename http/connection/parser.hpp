@@ -1,4 +1,4 @@
-// From bytes to a request: Beast's parser, which keeps only the headers that mean something here, and the rules of RFC 9112 for a header.
+// Request parsing: a Beast parser that keeps only the headers that Crema uses, and the header rules of RFC 9112.
 #pragma once
 
 #include <boost/beast/http/basic_parser.hpp>
@@ -39,16 +39,16 @@ class request_parser final : public boost::beast::http::basic_parser<true> {
   const server_settings& limits_;
   bool is_for_webhook_ = false;
   bool uri_too_long_ = false;
-  bool header_done_ = false;  // fields that come later are trailers: ignored, they must not change what was decided on
+  bool header_done_ = false;  // later fields are trailers: ignored, so that they cannot alter earlier decisions
 };
 
-/// What RFC 9112 asks of a request before anything else looks at it: how its body is framed, which Host it names, which form its target
-/// has. Afterwards every request has one form, so that routes, limits, problems and fingerprints see the same path.
+/// Validates a request's framing, Host and target by RFC 9112, and normalizes it, so that routes, limits, problems and fingerprints see the
+/// same path.
 ///
-/// Called once, when the header is complete. A problem: the request is refused and the connection closed, as where its body ends is not
-/// known or not to be trusted. Otherwise the target is in origin form ("*" for OPTIONS), with what needs no percent-encoding decoded,
-/// and `host` is the authority that is meant: the target's own, where it had one (RFC 9112, 3.2.2), else the Host header's.
-/// `chunked`: what the parser makes of the framing.
+/// Called once, when the header is complete. If it returns a problem, the connection must be closed, because the end of the body is unknown
+/// or untrustworthy. Otherwise the target is in origin form ("*" for OPTIONS) with needless percent-encoding removed, and `host` is the
+/// target's authority if it had one (RFC 9112, 3.2.2), else the Host header.
+/// `chunked`: the framing according to the parser.
 std::optional<problem> check_header(request& r, bool chunked);
 
 }  // namespace crema::http

@@ -161,7 +161,7 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
   r.seconds.observe(seconds);
 }
 
-// What changes the node or its devices, who signs in and out, and who was not let in.
+// Audits changes to the node or its devices, sign-ins, sign-outs and denied requests.
 void request_telemetry::note_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
   const auto traits = systems_.traits_of(a.route);
   const bool changes_node = has(traits, path_trait::changes_by_get) ||

@@ -1,5 +1,5 @@
-// What is recorded of a request: its trace and span, the metrics, the access log and the audit log. Any thread. Handles for a route's
-// metrics are made on first use, and touched without a lock afterwards.
+// Per-request telemetry: its trace and span, the metrics, the access log and the audit log. Any thread. Handles for a route's metrics are
+// made on first use, and updated without a lock afterwards.
 #pragma once
 
 #include <atomic>
@@ -24,14 +24,14 @@ namespace crema::http {
 void fill_id(std::span<std::uint8_t> bytes, std::uint64_t& state) noexcept;
 trace_context new_trace(std::uint64_t& state) noexcept;
 
-/// Whether the spans of a request that brings no trace of its own are kept: a share of them, and no more than so many a second, so that
-/// tracing costs a busy node no more than an idle one and the ring reaches back for seconds.
+/// Samples the requests that arrive without a trace: a percentage, capped per second. So tracing costs a busy node no more than an idle
+/// one, and the span ring covers several seconds.
 class trace_sampler {
  public:
   /// `per_second` 0: no limit.
   trace_sampler(std::uint32_t percent, std::uint32_t per_second) : percent_(percent), per_second_(per_second) {}
 
-  /// `dice`: any number, evenly spread. `now_s`: seconds of a clock that does not go back.
+  /// `dice`: a uniformly distributed number. `now_s`: seconds of a monotonic clock.
   bool take(std::uint64_t dice, std::uint32_t now_s) noexcept;
 
  private:
@@ -55,9 +55,9 @@ class request_telemetry {
   request_telemetry(const server_settings& settings, const router& systems, const address_list& trusted, identity::audit_log* audit,
                     telemetry::metrics& metrics);
 
-  /// Goes on with the trace that the request brings, or begins one. Returns the caller's span; all zero: there is none.
+  /// Continues the request's trace, or starts one. Returns the caller's span id; all zero if there is none.
   span_id begin_trace(request& r, std::uint64_t& id_state);
-  /// From the request's last byte to its answer's way into the socket: how long the client takes to read is not the node's.
+  /// The span lasts from the request's last byte until the response goes to the socket. It excludes the client's read time.
   void record_span(const answered_request& a, const span_id& caller) const;
   /// Once the answer is written, or given up. `signed_in_or_out`: as in the response.
   void record_answer(const answered_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out);

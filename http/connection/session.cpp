@@ -18,7 +18,7 @@ namespace {
 namespace beast = boost::beast;
 
 constexpr std::uint32_t linger_ms = 2000;
-// Clients are told less than is true: what is between them and the node may forget a connection after some minutes, without a word.
+// Advertises less than the real timeout, because middleboxes may silently drop a connection after a few minutes.
 constexpr std::uint32_t keep_alive_told_s_max = 60;
 constexpr std::size_t idle_bytes_max = 4096;  // of each text that a silent client keeps
 constexpr double refusal_weight = 10;         // requests: a client that tries keys slows itself down
@@ -101,7 +101,7 @@ void session::close() {
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->hard_close(); });
 }
 
-// A client that speaks plain HTTP to a door with TLS is sent to https, so that no second port is needed for that.
+// Plain HTTP on a TLS port is redirected to https, so that no second port is needed.
 void session::greet(std::shared_ptr<net::ssl::context> tls) {
   phase_ = phase::greeting;
   set_deadline_ms(engine_->settings.request_read_timeout_ms);
@@ -316,7 +316,7 @@ std::optional<problem> session::check_rate_limit() {
   return refuse_over_limit(engine_->limiter.take(client_address(request_, engine_->trusted), request_.ticks_ms), limits_);
 }
 
-// The leader decides commands, but whether their row is there for the sender, and as it was, is looked at here.
+// The leader decides commands, but this node checks the row's visibility and preconditions.
 bool session::reads_rows() const {
   const bool looks_first = !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() ||
                            tries_to_prove(request_) || at_->is_from_guest(request_);
@@ -483,7 +483,7 @@ void session::write(response r, framing f) {
   send(std::move(r), f);
 }
 
-// A page of rows at once; what takes a millisecond and more, elsewhere.
+// Compresses a page of rows inline. Work of a millisecond or more goes to the pool.
 void session::encode(response r, coding as) {
   constexpr std::size_t at_once_bytes_max = 65536;
   const auto encoded = [as](response plain) {
@@ -543,7 +543,7 @@ void session::append_head(const response& r, framing f) {
     head_.append("Strict-Transport-Security: max-age=").append(std::to_string(hsts_s)).append("\r\n");
   head_.append(limits_).append(r.headers);
   head_.append(closing_ ? "Connection: close\r\n" : "Connection: keep-alive\r\n");
-  // How long it stays, so that a client does not send its next request into a connection that is about to be closed.
+  // Advertises the idle timeout, so that the client does not send a request on a connection that is about to close.
   if (const auto idle_s = std::min(idle_ms_max() / 1000, keep_alive_told_s_max); !closing_ && idle_s > 0)
     head_.append("Keep-Alive: timeout=").append(std::to_string(idle_s)).append("\r\n");
   head_.append("\r\n");
@@ -624,7 +624,7 @@ void session::expired() {
   switch (phase_) {
     case phase::greeting: engine_->recorder.timeouts_read.add(); return hard_close();
     case phase::idle:
-      // Arrived in this moment: the read is about to report it. Once, as the beginning of a TLS record may be all that ever comes.
+      // Input has just arrived, and the read will report it. Wait only once, since a partial TLS record may never complete.
       if (!std::exchange(has_grace_, true) && socket_.has_input()) return set_deadline_ms(linger_ms);
       return hard_close();  // no answer is on its way that lingering would save
     case phase::reading: engine_->recorder.timeouts_read.add(); return protocol_error({problem_code::request_timeout, {}});

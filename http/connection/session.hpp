@@ -1,9 +1,9 @@
-// One connection: reads a request, has it carried out, writes the answer, reads the next. Internal to http/.
+// One HTTP connection: reads a request, executes it, writes the response, and repeats. Internal to http/.
 //
-// Problem: any number of slow, broken or hostile clients, answers that come from other threads or not at all, and a stop in
-// which nobody may lose an answer. Solution: one request at a time per connection (what is pipelined behind it waits in the
-// socket: back-pressure and order at once), one deadline for whatever it is doing, and one timer that is moved only when the
-// deadline comes earlier than the timer does, so that a busy keep-alive connection never touches it.
+// Must cope with slow, broken or hostile clients, with results that arrive from other threads or never, and with a shutdown that loses no
+// response. So a connection handles one request at a time; pipelined requests wait in the socket, which gives ordering and backpressure.
+// One deadline covers the current activity. The timer is reset only if that deadline is earlier than its expiry, so a busy keep-alive
+// connection never touches it.
 //
 // Everything runs on the session's loop. The pending watchdog or an operation of the socket owns the session.
 #pragma once
@@ -61,7 +61,7 @@ class session : public std::enable_shared_from_this<session> {
   void on_parse_error(const error_code& ec);
   void protocol_error(problem p);
 
-  // Having the request carried out.
+  // Executing the request.
   void begin_request();
   void handle();
   std::optional<problem> check_rate_limit();
@@ -83,16 +83,16 @@ class session : public std::enable_shared_from_this<session> {
   void stop_waiting();
   void answer_waiting(response r);
 
-  /// What `make` returns, or the answer to what it throws.
+  /// Returns the result of `make`, or the error response for its exception.
   template <class Make>
   std::invoke_result_t<Make&> guarded(Make&& make) const {
     try {
       return make();
     } catch (const std::exception& e) { return failed(e); }
   }
-  /// A callback for any thread, which calls `then` with its argument on the loop; not where it comes too late, as the client was told that
-  /// the outcome is unknown. It holds the session weakly: the runtime may keep it for longer than this server exists. `then` runs
-  /// only while the session is held, so it may capture `this`. Make it after begin_waiting(), which begins the turn that it belongs to.
+  /// Returns a callback for any thread that runs `then` with its argument on the loop, unless the client was already told that the outcome
+  /// is unknown. It holds the session weakly, since the runtime may keep it longer than this server exists. `then` runs only while the
+  /// session is held, so it may capture `this`. Call it after begin_waiting(), which starts the turn that it belongs to.
   template <class Then>
   auto back_on_loop(Then then) {
     return [weak = weak_from_this(), turn = turn_, then](auto outcome) {
@@ -174,7 +174,7 @@ class session : public std::enable_shared_from_this<session> {
 
   phase phase_ = phase::idle;
   bool armed_ = false;
-  bool has_grace_ = false;  // idle beyond its time, for what is about to come
+  bool has_grace_ = false;  // past the idle timeout, but waiting for an imminent request
   bool keep_alive_ = true;
   bool closing_ = false;  // the present answer is the last
   bool is_sent_to_https_ = false;
@@ -192,12 +192,12 @@ class session : public std::enable_shared_from_this<session> {
 
   std::string head_, body_;
   std::size_t body_bytes_ = 0;  // of the present answer, wherever they are
-  std::string limits_;          // header lines: what the client has left
+  std::string limits_;          // rate limit header lines
   std::array<char, 256> unwanted_{};
   const site* at_ = nullptr;  // the system that the present request is for; none: above them
   route_id route_ = 0;        // in engine_->systems.templates()
   unsigned status_ = 0;
-  std::optional<std::string> signed_in_or_out_;  // who has, by the present answer
+  std::optional<std::string> signed_in_or_out_;  // the principal that this response signs in or out
 
   /// Whether this node has everything that its cluster has acknowledged.
   enum class confirmation : std::uint8_t { pending, given, refused };

@@ -1,5 +1,5 @@
 // The part of a session that sends events, and other long answers: a page is read, written, and only then the next is read, so a slow
-// client costs one page of memory. A following stream sleeps until the front door wakes it, or a heartbeat is due.
+// client costs one page of memory. A following stream sleeps until the system facade wakes it, or a heartbeat is due.
 #include <cstdio>
 #include <variant>
 
@@ -12,8 +12,8 @@ namespace crema::http {
 
 namespace {
 
-// Records looked at in one piece where not all are wanted: on the io thread as many as a live follower needs, in the background not so
-// many that others would notice.
+// Records scanned per step of a filtered stream: on the I/O thread, enough for a live subscriber; in the background, few enough not to
+// delay others.
 constexpr std::uint32_t looked_at_once = 32, looked_at_a_turn = 2000;
 
 // The commit of a view has no events, so it may wake nobody.
@@ -23,7 +23,7 @@ bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty()
 
 }  // namespace
 
-// False: nothing is to be streamed, and it was answered so.
+// Returns false if there is nothing to stream; the response has then been sent.
 bool session::begin_stream(const response& head, bool ends_connection) {
   const auto framed = request_.version >= 11 ? framing::chunked : framing::end_of_connection;
   if (request_.verb == method::head) {
@@ -89,7 +89,7 @@ std::pair<response, bool> session::take_piece(response into, const piece_maker& 
   } catch (const std::exception& e) { return {failed(e), false}; }
 }
 
-// What is one piece is an answer like any other.
+// A body of a single piece is sent as an ordinary response.
 void session::answer_in_pieces(pieces_plan plan) {
   const auto pieces = std::make_shared<piece_maker>(std::move(plan.next));
   auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_piece(std::move(head), *pieces); };
@@ -116,14 +116,14 @@ void session::next_piece() {
   });
 }
 
-// A page of all events is found where the one before ended, so it is read here, on the io thread. One of chosen events, or of a history,
-// which leads backwards, may be far away: a reader that is not at the end reads on in the background, where readers take turns.
+// An unfiltered page starts where the last one ended, so it is read on the I/O thread. A filtered page, or one of an aggregate's
+// backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
   if (stream_->pieces) return next_piece();
   phase_ = phase::streaming;
   request_.now = wall_clock();
-  // A follower reads on only while its token counts, and it has not signed out.
+  // A subscriber may continue only while its token is valid and it has not signed out.
   const auto is_out = [&] { return !at_->is_from_guest(request_) && std::holds_alternative<problem>(at_->people.admit(request_)); };
   if (stream_->plan.follow && (engine_->draining() || is_out())) return write_piece(true);
   stream_->woken->store(false);
@@ -237,7 +237,7 @@ void session::on_piece_written(const error_code& ec, bool last) {
 void session::stream_sleep() {
   phase_ = phase::stream_idle;
   set_deadline(stream_->plan.read_row ? std::min(stream_->heartbeat_at, steady::now() + view_row_interval) : stream_->heartbeat_at);
-  // By way of the queue: with many commits and few matches this would otherwise call itself ever deeper.
+  // Posted, because many commits with few matches would otherwise recurse without bound.
   if (stream_->woken->load()) net::post(socket_.get_executor(), [self = shared_from_this()] { self->wake(); });
 }
 
@@ -258,7 +258,7 @@ void session::leave_stream() {
   engine_->recorder.streams.add(-1);
 }
 
-// A follower that went away would otherwise be noticed only by the next write.
+// A disconnected subscriber would otherwise be noticed only by the next write.
 void session::watch_peer() {
   if (socket_.encrypted()) {  // the connection ends with the stream, so nothing that comes is wanted
     read_pending_ = true;

@@ -11,7 +11,7 @@ namespace crema::http {
 
 namespace {
 
-// The door speaks HTTP/1.1 only. A client that offers other protocols alone is refused; one that offers none is served.
+// The server speaks HTTP/1.1 only. A client that offers other protocols alone is refused; one that offers none is served.
 int choose_protocol(SSL* /*connection*/, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
                     unsigned offered_size, void* /*nothing*/) {
   static constexpr unsigned char ours[] = "\x08http/1.1";

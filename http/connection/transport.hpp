@@ -1,6 +1,6 @@
-// The bytes of one connection: as they are, or in TLS. For http/ and Kafka's listener. On its loop only.
+// The byte stream of one connection, plain or TLS. Used by http/ and the Kafka listener, on the connection's loop only.
 //
-// Of two reads at once, or two writes, none is defined; a read beside a write is.
+// At most one read and one write may be in progress at a time.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -23,24 +23,24 @@ class transport {
   explicit transport(tcp_socket socket) : socket_(std::move(socket)) {}
 
   executor get_executor() { return socket_.get_executor(); }
-  /// What is below TLS.
+  /// The underlying socket.
   tcp_socket& socket() noexcept { return socket_; }
   bool encrypted() const noexcept { return tls_.has_value(); }
 
-  /// Everything from here on is in TLS; the client's greeting comes first.
+  /// Switches to TLS and performs the server handshake.
   template <class Handler>
   void async_greet(std::shared_ptr<net::ssl::context> with, Handler handler) {
     context_ = std::move(with);
     tls_.emplace(socket_, *context_);
     tls_->async_handshake(net::ssl::stream_base::server, std::move(handler));
   }
-  /// As its certificate says; empty: it has shown none.
+  /// The name in the client's certificate; empty if it presented none.
   std::string name_of_peer() { return tls_ ? tls::name_of_peer(tls_->native_handle()) : std::string(); }
   template <class Buffers, class Handler>
   void async_read_some(const Buffers& to, Handler handler) {
     tls_ ? tls_->async_read_some(to, std::move(handler)) : socket_.async_read_some(to, std::move(handler));
   }
-  /// All of it.
+  /// Writes all bytes.
   template <class Buffers, class Handler>
   void async_write(const Buffers& from, Handler handler) {
     tls_ ? net::async_write(*tls_, from, std::move(handler)) : net::async_write(socket_, from, std::move(handler));
@@ -53,13 +53,13 @@ class transport {
     socket_.shutdown(tcp::socket::shutdown_send, ec);
     handler(ec);
   }
-  /// Whether something has arrived that nobody has read.
+  /// Whether unread input is available.
   bool has_input() {
     boost::system::error_code ec;
     if (socket_.available(ec) > 0) return true;
     return tls_ && (SSL_has_pending(tls_->native_handle()) == 1 || BIO_ctrl_pending(SSL_get_rbio(tls_->native_handle())) > 0);
   }
-  /// Whether the other side has closed, at least for writing. Also while something that it sent is unread.
+  /// Whether the peer has closed or half-closed the connection, even if input is still unread.
   bool has_left();
   void close() {
     boost::system::error_code ec;

@@ -1,5 +1,5 @@
-// A request that changes something, there and back: which command it is, under which conditions, and what its outcome is answered with.
-// Rows are read only for a condition, a permission, or to say why a condition was not met.
+// Write requests: maps a request to its command and preconditions, and the outcome to a response. Rows are read only to check a
+// precondition or permission, or to explain a failed precondition.
 #include <xxhash.h>
 
 #include <algorithm>
@@ -21,11 +21,11 @@ namespace {
 
 using nlohmann::json;
 
-// No aggregate has it: a command that expects it is refused as stale. Where a key came along, that is left to the aggregate, so that a
-// client that repeats a request that was carried out gets its answer again, though the version is another by now.
+// No aggregate has this version, so a command that expects it is rejected as stale. With an idempotency key, the aggregate makes that
+// decision, so a retry of a completed request gets its original response although the version has changed.
 constexpr auto nobodys_version = std::numeric_limits<std::uint64_t>::max();
 
-// What would have been taken is told in the way that RFC 9110 (15.5.16) and RFC 5789 (2.2) have for it.
+// Lists the accepted formats as RFC 9110 (15.5.16) and RFC 5789 (2.2) specify.
 std::optional<problem> refuse_media(const request& r) {
   problem p{problem_code::unsupported_media_type, {}};
   if (!r.content_encoding.empty() && !equal_ignoring_case(r.content_encoding, "identity")) {
@@ -134,8 +134,8 @@ void add_unkept_texts(std::string& asked, const field_list& fields, const json& 
   }
 }
 
-// What the command asks for, however its body was spelled: not the order of its members, nor how a number is written, nor whether a
-// default was sent. Of a text that is not kept as it was sent, the text that was sent, too.
+// A canonical form of the command, independent of member order, number formatting and explicit defaults. For a string that is not stored as
+// sent, it also includes the original.
 std::string what_is_asked(const command_request& command, const json& body) {
   std::string asked;
   const auto& type = command.command.type();
@@ -237,7 +237,7 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
     return invalid_field(row.fields[read_only_fields.front()].name,
                          "this field is read-only, and the server assigns it; leave it out, or send null.");
   if (auto p = take_idempotency_key(r, body, command)) return p;
-  // Behind the key, whose fingerprint must not change with a setting or a version.
+  // After the idempotency key is set, since its fingerprint must not depend on a setting or version.
   auto canonical = s.door.system().formats.canonical(std::move(command.command));
   if (!canonical) return to_problem(canonical.why());
   command.command = std::move(*canonical);
@@ -267,7 +267,7 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s, entry, r, command);
 }
 
-// Makes the key this person's own: another one may use the same key for another request.
+// Binds the key to the principal, since another principal may use the same key for a different request.
 void keep_key_for(std::string_view person, idempotency_key& key) {
   key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(person.data(), person.size()));
 }
@@ -313,8 +313,8 @@ std::variant<json, problem> parse_body(const request& r, std::size_t depth_max) 
   return std::move(*body);
 }
 
-// A client that repeats a request under its key gets its answer again, though the resource may have left its collection by that very
-// request, or is no longer one that it may change.
+// A retry with the same idempotency key gets the original response, even if that request removed the resource, or the client may no longer
+// change it.
 action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,
                     const verb_declaration* named) {
   std::optional<problem> refused;

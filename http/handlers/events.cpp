@@ -1,5 +1,4 @@
-// What happened: event streams, of the whole system or of one aggregate, causal trees, and consumer groups with their batches.
-// docs/http.md.
+// Event streams, of the whole system or of one aggregate, causal trees, and consumer groups with their batches. docs/http.md.
 #include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -48,7 +47,7 @@ std::uint64_t furthest_end(const front_door& door) {
   return end;
 }
 
-// Where a follower comes back to: nothing it has seen may be missing from what is served now.
+// Validates a subscriber's resume position: every event that it has seen must still exist.
 std::optional<problem> check_place(const front_door& door, const request& r, const place& from, std::uint64_t first_wanted) {
   const auto present = std::string(door.history());
   if (!present.empty() && !from.history.empty() && from.history != present)
@@ -161,7 +160,7 @@ operation_plan acknowledgement(const site& s, const request& r, const std::strin
   });
 }
 
-// Ends the lease, and takes the events out of the answer. The lease may be at another node: only the answer tells of it.
+// Releases the claim and removes the events from the response. The claim may be on another node; only the response identifies it.
 void hand_back(const site& s, const std::string& name, request r, response& batch) {
   constexpr std::string_view before = "Crema-Receipt: ";
   const auto line = batch.headers.find(before);
@@ -295,7 +294,7 @@ action answer_history_of(const site& s, const call_ptr& c, const resource_entry&
   if (auto p = read_position(s.door, c->r, c->target, plan)) return render(*p, c->r);
   plan.query.context = entry.ref.index;
   plan.query.id = id;
-  // What left its collection still has its history: only what never recorded anything is 404.
+  // An archived aggregate still has its events. Only one that never recorded anything is 404.
   if (!s.door.get(entry.ref, id)) {
     auto first = plan.query;
     first.from = 0;
@@ -311,7 +310,7 @@ action answer_causal_tree(const site& s, const call_ptr& c, const resource_entry
   if (auto refused = refuse_method(c->r, read_only)) return std::move(*refused);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   if (const auto p = refuse_guest(s, *c)) return render(*p, c->r);
-  // The trace of something that many people use has their orders in it: it is for those who may read all events.
+  // The trace of a shared aggregate includes other users' orders, so it needs permission to read all events.
   if (may_read_all(*c, entry))
     if (const auto refused = refuse_events(s, *c, {})) return render(*refused, c->r);
   auto& door = s.door.home_of(entry.ref.index, id);

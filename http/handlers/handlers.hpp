@@ -1,5 +1,5 @@
-// What answers the paths, by the file that it is in. Which path is whose: paths.cpp, and router.cpp for the collections. Before a handler
-// is called, the router has let the sender in.
+// The request handlers, grouped by source file. paths.cpp maps paths to them; router.cpp does so for collections. The router admits the
+// sender before it calls a handler.
 #pragma once
 
 #include <algorithm>
@@ -43,7 +43,7 @@ inline std::string utc_text(timestamp t) {
   return text.replace(text.rfind('+'), std::string::npos, "Z");
 }
 
-// An operation of the front door, which says why it was not done. `answer`: the response where it was.
+// Runs an operation of the system facade, which may be rejected. `answer`: the response on success.
 template <typename Start>
 operation_plan operate(Start start, response answer) {
   return {[start = std::move(start), answer = std::move(answer)](std::function<void(make_response)> done) {
@@ -54,11 +54,11 @@ operation_plan operate(Start start, response answer) {
 }
 
 // permissions.cpp
-/// Why nothing at a path with these traits is for the sender. Finds out who that is, and counts the request against its rate limit.
+/// Authenticates the sender and applies its rate limit. Returns the problem if the sender may not access a path with these traits.
 std::optional<problem> let_in(const site& s, call& c, path_trait traits);
-/// Why this request may not look at the node itself; nothing: it may.
+/// The reason to deny operator access, or nullopt to allow it.
 std::optional<problem> refuse_operator(const site& s, const request& r);
-/// The row, if it is there for the sender.
+/// The row, if it exists and the sender may see it.
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 bool is_visible_to(const site& s, const call& c, const resource_entry& entry, const stored_row& row);
 bool may_read_all(const call& c, const resource_entry& entry);
@@ -67,9 +67,9 @@ bool may_read(const site& s, const call& c, const resource_entry& entry, std::ui
 std::optional<problem> refuse_reading(const site& s, const call& c, const resource_entry& entry, const finder_declaration* by);
 /// `context`: whose events are asked for; nothing: those of all.
 std::optional<problem> refuse_events(const site& s, const call& c, std::optional<std::uint16_t> context);
-/// For what shows more than single rows, or keeps state at the node: traces and consumer groups.
+/// For endpoints that show more than single rows or keep state on the node: traces and consumer groups.
 std::optional<problem> refuse_guest(const site& s, const call& c);
-/// Refuses the command, or writes into it what the body cannot say: its parts `sender`, `guest_digest` and `guest_network`.
+/// Refuses the command, or fills in the fields that the body cannot set: `sender`, `guest_digest` and `guest_network`.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command);
 
 // paths.cpp
@@ -113,17 +113,17 @@ action end_at_issuer(const site& s, const call_ptr& c);
 // other_nodes.cpp
 /// Whether another node has to answer; a request that came from one is answered here, or refused.
 bool is_answered_elsewhere(const front_door& door, const request& r);
-/// The leader's answer. `base`: what links in it begin with.
+/// Forwards the request to the leader. `base`: the base URL of links in the response.
 operation_plan ask_leader(front_door& door, const request& r, std::string base);
-/// Answers a path that only a leader can: here, by the leader, or by those of all shards, added up.
+/// Serves a leader-only path: locally, through the leader, or by merging the responses of all shard leaders.
 action answer_by_leaders(const site& s, const call_ptr& c, const fixed_path& path);
-/// /actuator/faults in a cluster: those of nodes and links are answered here, the others by one shard or by all.
+/// /actuator/faults in a cluster: node and peer connection faults are handled here, the others by one shard or by all.
 action answer_cluster_faults(const site& s, const call_ptr& c, const fixed_path& path);
-/// The spans of all nodes: a request's own is where it was sent, those of the actors are where they run.
+/// Collects spans from all nodes: the request's span is on the receiving node, and the actors' spans are where they run.
 operation_plan ask_all_for_spans(front_door& door, const request& r, std::string trace_id);
 /// `found`: as node_operations::traces has it.
 response show_spans(const nlohmann::json& found, const request& r);
-/// What another node asks. On a thread that may wait.
+/// Serves a request from another node. Runs on a thread that may block.
 void answer_node(const site& s, const node_request& asked, const std::function<void(node_answer)>& done);
 
 }  // namespace crema::http

@@ -10,7 +10,7 @@ namespace crema::http {
 
 namespace {
 
-// Those of each shard by itself, and no amounts.
+// Per-shard limits, which must not be summed.
 constexpr std::array<std::string_view, 5> names_of_limits{"limits", "pendingSeconds", "intensity", "periodMs", "backoffMs"};
 
 // Of contexts, services and supervisors, of circuits, books and builds. 0: all is well, or it is no state.

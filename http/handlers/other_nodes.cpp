@@ -1,5 +1,5 @@
-// Where several nodes serve a system, only the one that leads knows its actors. So what operators ask about them goes there, from whichever
-// node they asked, and is answered there as if it had come over HTTP.
+// In a cluster, only the leader runs actors. So operator requests about them are forwarded to the leader, which handles them like HTTP
+// requests.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -60,7 +60,7 @@ response naming_missing(response answer, shard_mask missing) {
 
 // A report leaves out the shards that do not answer. `all`: what this node adds to it.
 response add_up(shard_answers answers, const request& now, json all = {}) {
-  // What some shards have removed at an earlier try, others may still have.
+  // An earlier attempt may have removed it from only some shards.
   const auto is_gone = [&](const auto& a) { return now.verb == method::remove && a && a->status == 404; };
   if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_answer{204, {}, {}, {}}));
   if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);

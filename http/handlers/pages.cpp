@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view index_name = "index.html";
 constexpr std::string_view html = "text/html;charset=UTF-8";
 
-// Nothing but what the node itself serves, and in no frame of others.
+// Allows only the node's own resources, and no framing by other sites.
 constexpr std::string_view guarding_lines =
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     "font-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"

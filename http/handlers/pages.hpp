@@ -1,8 +1,7 @@
-// The browser pages below /ui/: files from the binary, the same for everybody. What they show comes from the other paths.
+// Serves the web UI under /ui/: static files embedded in the binary. The UI gets its data from the other endpoints.
 //
-// The pages have routes of their own, so index.html answers for each path that is no file. Written into it are what stands
-// before "/ui/" where the node is asked (a system's prefix, a proxy's), and in data-system="" and data-time-zone="" which system is served
-// and where, as a browser that has not signed in may not ask for that. Immutable; any thread.
+// The UI routes on the client, so every path that is not a file returns index.html. The server inserts the path before "/ui/" (a system or
+// proxy prefix), and fills data-system="" and data-time-zone="", which a browser cannot query before it signs in. Immutable; thread-safe.
 #pragma once
 
 #include <optional>
@@ -20,9 +19,9 @@ class pages {
  public:
   pages(const server_settings& settings, std::string_view system);
 
-  /// `below`: the path's segments behind /ui/; `prefix`: what stands before /ui/.
+  /// `below`: the path segments after /ui/. `prefix`: the path before it.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;
-  /// Leads a browser that asks for the root to the pages; nothing: the client wants links, or there are no pages.
+  /// Redirects a browser from the root to the UI. Returns nullopt if the client wants links, or there is no UI.
   std::optional<response> lead_to(const request& r, const std::string& prefix) const;
 
  private:

@@ -1,4 +1,4 @@
-// An operator's change that went to every shard, and did not end alike in all of them. Pure.
+// Reports an operator's change whose outcome differed between shards. Pure.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
-// The paths that every system has: all that is said about each is its row in the table at the end. Before it stand the short handlers: what
-// describes the system (links, schemas, OpenAPI, problems), and what operators look at and change (/actuator).
+// The paths that every system has, each defined by one row of the table at the end. The short handlers come first: descriptions of the
+// system (links, schemas, OpenAPI, problems), and the operator endpoints (/actuator).
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -23,7 +23,7 @@ namespace {
 using nlohmann::json;
 using telemetry::history;
 
-// A document speaks of the times that a client asks for by its Accept. Which ones is in its URL, as that is what a generator is given.
+// Clients select the time format by Accept. A document's format is in its URL instead, since generators are given only a URL.
 std::optional<time_form> described_times(const uri& target) {
   const auto* times = target.parameter("times");
   if (times == nullptr) return time_form::basic;
@@ -142,7 +142,7 @@ action answer_traces(const site& s, const call_ptr& c) {
   return show_spans(s.door.traces(trace_id), c->r);
 }
 
-// What is not known is null, as JSON has no other word for it.
+// Unknown values become null, since JSON has no NaN.
 json series_of(const history::shown& h) {
   constexpr double kept_digits = 1000;
   json series = json::object();

@@ -22,7 +22,7 @@ class pending_rows {
   /// Nothing: the aggregate was removed or archived. Called at most once, on any thread. Must not block.
   using result_handler = std::function<void(std::optional<stored_row>)>;
 
-  /// The wait ends with it.
+  /// Destroying it cancels the wait.
   class waiter {
    public:
     virtual ~waiter() = default;
@@ -30,8 +30,8 @@ class pending_rows {
     virtual stored_row latest() const = 0;
   };
 
-  /// `known`: a pending state of the aggregate. `is_readable`: it was read from this door, whose queries may otherwise not have it yet.
-  /// `run`: the one of a shard's first waiter serves all later ones.
+  /// `known`: a pending state of the aggregate. `is_readable`: it was read from `door`, whose queries may otherwise not see it yet. `run`:
+  /// the executor of a shard's first waiter also serves all later ones.
   std::unique_ptr<waiter> wait(front_door& door, const context_declaration& context, stored_row known, bool is_readable,
                                const executor& run, result_handler done);
   /// Ends the subscriptions. Afterwards no commit starts any work.

@@ -1,7 +1,6 @@
-// Who may do what: every rule by which a sender's roles decide on a path, a row, events or a command. The router calls let_in() before any
-// handler; handlers call the others before they show or change anything. A row that the sender may not read is 404, so nobody learns that
-// it is there. Where nobody is asked for an identity, these allow everything, and only the management_guard protects the node.
-// A guest is held to the grants there, too.
+// Authorization: all role-based rules for paths, rows, events and commands. The router calls let_in() before any handler; handlers call the
+// other functions before they show or change anything. An unreadable row returns 404, which hides its existence. With authentication off,
+// everything is allowed and only management_guard protects the node, but guests are still limited to their grants.
 #include <algorithm>
 
 #include <crema/guest.hpp>
@@ -30,7 +29,7 @@ std::optional<stored_row> row_for(const site& s, const request& r, const resourc
 
 scope read_scope(const call& c, const resource_entry& entry) { return c.who ? scope_of(*c.who, *entry.declared, "read") : scope{true, {}}; }
 
-// Finds out who sends the request, and counts it against the rate limit of that person's roles.
+// Authenticates the request, and counts it against the rate limit of the principal's roles.
 std::optional<problem> identify(const site& s, call& c) {
   auto admitted = s.people.admit(c.r);
   if (auto* const p = std::get_if<problem>(&admitted)) return std::move(*p);
@@ -127,7 +126,7 @@ std::optional<problem> refuse_events(const site& s, const call& c, std::optional
                      ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
 }
 
-// A new resource has to be the person's own; one that is there was found to be visible before, and is held to what its row says.
+// A new resource must belong to the principal. An existing one was already found to be visible, and is checked against its row.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, command_request& command) {
   if (!c.who) return std::nullopt;
   if (s.devices && command.command.as<devices::invite_device>() != nullptr)

@@ -138,7 +138,7 @@ response list_answer(const list_call& l, const result<page>& found) {
   return answer;
 }
 
-// First on this thread, if an index serves; then, if that was not enough, where it may take its time.
+// Tries this thread first if an index applies, and falls back to the background pool.
 action read_list(list_call l) {
   if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
   auto wanted = l.paged.to_request();

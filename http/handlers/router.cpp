@@ -48,7 +48,7 @@ action answer_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
   if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
     return not_found(r, "Faults are not enabled on this node; start it with faults.enabled=true and an http.managementToken.");
-  // Where people have to say who they are, let_in() has found that this is an operator.
+  // With authentication on, let_in() has already verified that this is an operator.
   if (has(path.traits, path_trait::is_management) && !s.people.asks())
     if (const auto refused = s.people.management.refuse(r)) return render(*refused, r);
   if (auto refused = refuse_method(r, path.allow)) return std::move(*refused);

@@ -1,7 +1,7 @@
-// Finds what a request asks for, and whether its sender may ask for it: first the system, by the path's prefix, then the handler. Made from
-// the declarations only: knows no domain word. Never throws for anything that a client sends.
+// Routes and authorizes requests: selects the system by path prefix, then the handler. Built only from declarations, with no domain
+// knowledge. Never throws on client input.
 //
-// Thread-safety: any thread; immutable but for flags and limits. A request stays as it is until its answer is made, and so does its site.
+// Thread-safe; immutable except for flags and limits. A request and its site must not change until the response is built.
 #pragma once
 
 #include <array>
@@ -42,11 +42,11 @@ class event_feed;
 
 namespace crema::http {
 
-/// Ask the front door; answered() turns what comes back into a response.
+/// Sends a command to the system facade; answered() turns the result into a response.
 struct ask_plan {
   command_request command;
   const resource_entry* entry = nullptr;
-  /// Set: nothing may be done, and the client is told this, unless the command was carried out before under the same key.
+  /// If set, the command must not run. The client gets this problem, unless the command already ran under the same idempotency key.
   std::optional<problem> refused = {};
   std::uint32_t wait_s = 0;  ///< for so long the answer waits while the resource is pending
   /// Set: the command is a webhook's or a sign-in's, has no `entry`, and this makes its response.
@@ -64,8 +64,8 @@ struct wait_plan {
 struct background_plan {
   std::function<response()> run;
 };
-/// An operation of the runtime that reports when it is done, on any thread. It has no time limit. What it reports is a way to
-/// make the response, run where the request is at hand: by then the connection may be gone.
+/// An asynchronous runtime operation without a time limit. It completes on any thread, when the connection may be gone. So it returns a
+/// function that builds the response where the request is available.
 using make_response = std::function<response(const request&)>;
 struct operation_plan {
   std::function<void(std::function<void(make_response)> done)> start;
@@ -76,26 +76,26 @@ struct stream_plan {
   bool sse = false;
   bool follow = false;
   time_form times = time_form::basic;
-  bool tells_place = false;  ///< the follower learns where it begins before the first event, so that it can come back to that
-  std::string lost;          ///< SSE: why the follower's place is not in this history; it is told so, and nothing else
+  bool tells_place = false;  ///< send the start position before the first event, so that the subscriber can resume there
+  std::string lost;          ///< SSE: why the subscriber's position is not in this history; nothing else is sent
   /// Set: the stream has a row of a view in place of events, again whenever this text changes. Nothing: the row has gone.
   std::function<std::optional<std::string>()> read_row = {};
 };
 /// Appends the next piece of a long body, and says whether there are more.
 using piece_maker = std::function<result<bool>(std::string& body)>;
-/// A body of any length, made piece by piece on other threads than the io threads. A refusal of the first piece is the answer, a later one
-/// ends the connection.
+/// A body of any length, produced in chunks off the I/O threads. A rejection of the first chunk becomes the response; a later one closes
+/// the connection.
 struct pieces_plan {
   response head;
   piece_maker next;
 };
 
-/// What a handler wants done with a request. A session carries it out.
+/// A handler's plan for a request, which the session executes.
 struct action {
   std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, pieces_plan, wait_plan> what;
   route_id route = unmatched;  ///< the router fills in what follows, too
-  std::string limits = {};     ///< header lines: what the client has left
-  std::uint64_t client = 0;    ///< a hash of who asks; 0: not known
+  std::string limits = {};     ///< rate limit header lines
+  std::uint64_t client = 0;    ///< a hash of the caller's identity; 0: unknown
 
   action() = default;
   /// Implicit, so that a handler can return a response.
@@ -113,7 +113,7 @@ struct mounted {
   webhook_parts webhooks = {};
 };
 
-/// One system as it is served: what every handler is given. All that it refers to outlives it.
+/// One served system, as passed to every handler. Everything it refers to must outlive it.
 struct site {
   site(const server_settings& settings, const mounted& m, doorkeeper& people, route_id first_route = 0);
 
@@ -141,11 +141,11 @@ struct site {
   /// For the handlers of paths that a leader answers: they are given the site of one shard.
   shard_operations& shard() const noexcept { return door.shard(0); }
   bool ready() const noexcept { return door.ready() && !is_draining; }
-  /// A guest's key counts before any cookie or token.
+  /// A guest key takes precedence over any cookie or token.
   bool is_from_guest(const request& r) const noexcept { return r.has_guest_key && takes_guests; }
   /// The session of a device that has to be looked up before the request is routed.
   std::optional<device_key> device_key_in(const request& r) const;
-  /// What links begin with, as this client knows the system.
+  /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// The same without scheme and host.
   std::string path_ahead(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
@@ -163,7 +163,7 @@ struct site {
     std::uint64_t id = 0;
     bool is_all = false;  ///< nothing follows in the path
   };
-  /// Of "/orders/17" and what is below it. Nothing: it may ask for more.
+  /// Parses "/orders/17" and its subpaths. Returns nullopt if the request may need more than that item.
   std::optional<item> item_in(const request& r) const;
 };
 
@@ -182,9 +182,9 @@ struct call {
 };
 using call_ptr = std::shared_ptr<const call>;
 
-/// Lets the sender in, and has the handler of the path say what is to be done.
+/// Admits the sender, and returns the action of the path's handler.
 action route(const site& s, const request& r);
-/// What became of a command (commands.cpp).
+/// The response for a command's outcome (commands.cpp).
 response answered(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
 /// The same, where the client prefers to wait and the resource is pending. All arguments but `answer` outlive the plan.
 std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_answer& answer);
@@ -192,21 +192,21 @@ std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_p
 /// The systems that one server serves: one at the root, or several, each below its prefix, with a few paths above them all.
 class router {
  public:
-  /// `link`: to the issuer, if people sign in there. Settings outlive the router. Throws std::invalid_argument where there is no system, or
-  /// one of several has no plain prefix.
+  /// `link`: the connection to the issuer, for browser sign-in. Settings outlive the router. Throws std::invalid_argument where there is no
+  /// system, or one of several has no plain prefix.
   router(const server_settings& settings, const std::vector<mounted>& all, issuer_link link = {});
 
-  /// Below which one the target lies. nullptr: above them all; route_above() answers.
+  /// The system that the target belongs to. If nullptr, route_above() serves it.
   const site* find(std::string_view target) const noexcept;
   /// The list of systems, health and metrics of all of them, the pages on problems. Numbers count from 0 in templates().
   action route_above(const request& r) const;
 
   const std::vector<std::string>& templates() const noexcept { return templates_; }
-  /// "POST /orders": what a request's span is called. Empty for those that leave none: operators' and the pages'.
+  /// The span name of a request: "POST /orders". Empty for operator and UI paths, which have no span.
   std::string_view span_name(method m, route_id route) const noexcept { return span_names_[route][static_cast<std::size_t>(m)]; }
   path_trait traits_of(route_id route) const noexcept { return traits_[route]; }
   cache_policy cache_policy_of(route_id route) const noexcept;
-  /// From now on what other nodes ask is answered, by work that `run` does on a thread that may wait; {}: no more.
+  /// Starts serving requests from other nodes. `run` executes them on a thread that may block; {} stops serving.
   void answer_other_nodes(const std::function<void(std::function<void()> work)>& run);
   /// From now on readiness is DOWN.
   void set_draining() noexcept;

@@ -26,7 +26,7 @@ std::string shown_name(const identity::person& who) {
   return identity::name_of(who);
 }
 
-// Without what a selection takes along. Empty: it is no token, which is of visible characters of ASCII.
+// Trims what copy and paste adds. Returns "" unless the rest is visible ASCII, as tokens are.
 std::string pasted(const std::string& text) {
   constexpr std::string_view blank = " \t\r\n";
   const auto begin = std::min(text.find_first_not_of(blank), text.size());
@@ -41,7 +41,7 @@ json to_json(const scalar& s) {
   return text != nullptr ? json(*text) : json();
 }
 
-// By which fields the person's own rows are found, as the token says.
+// The token's claims that identify the principal's own rows.
 json own_values(const identity::person& who, const std::vector<resource_entry>& resources) {
   json own = json::object();
   for (const auto& entry : resources)
@@ -85,7 +85,7 @@ problem unusable_link() { return unauthorized("This link is incomplete, used, ex
 action sign_in_by_link(const site& s, const request& r, const std::string& text) {
   const auto link = s.devices ? device_key::of_link(text) : std::nullopt;
   if (!link) return render(unusable_link(), r);
-  // Otherwise a manager who tries out a link would lose her own session.
+  // Otherwise a manager who tries out a sign-in link would lose the current session.
   if (r.device) return render(problem{problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
   const std::string history(s.door.history());
   if (history.empty()) return render(rejection::stopped("This node is starting; try again."), r);

@@ -1,5 +1,5 @@
-// Requests of external services: webhooks, and browsers that return from a service's page. Nobody signs in for them. The service's own
-// function reads the raw request, and says what it means. Thread-safe.
+// Requests of external services: webhooks, and browsers that return from a service's page. They need no sign-in. The service's own function
+// interprets the raw request. Thread-safe.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@ namespace crema::http {
 /// What the webhooks of one system need. All that it points to outlives the server.
 struct webhook_parts {
   const system_settings* settings = nullptr;  ///< nullptr: the declared defaults
-  /// Those of a service that are set now. Empty, or returns null: it has none.
+  /// Returns a service's current secrets. If unset, or if it returns null, the service has none.
   std::function<std::shared_ptr<const service_secrets>(const context_declaration&)> secrets{};
   telemetry::metrics* metrics = nullptr;  ///< nullptr: nothing is counted
 };
@@ -27,7 +27,7 @@ class webhook_handler {
  public:
   webhook_handler(const system_declaration& system, webhook_parts parts);
 
-  /// Nothing: the path is that of no webhook.
+  /// Returns nullopt if the path is not a webhook.
   std::optional<action> answer(const site& s, const request& r) const;
   const system_settings& settings() const noexcept { return settings_; }
 

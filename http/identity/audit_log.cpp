@@ -31,7 +31,7 @@ bool is_refusal(unsigned status) { return status >= 400 && status < 500; }
 
 audit_log::audit_log(const std::filesystem::path& file) : previous_(before_the_first) {
   std::ifstream in(file, std::ios::binary);
-  for (std::string line; std::getline(in, line) && !in.eof();) {  // whole lines: what a crash has cut short was never one
+  for (std::string line; std::getline(in, line) && !in.eof();) {  // complete lines only: ignore one that a crash cut short
     previous_ = digest_of(line);
     end_ += static_cast<std::int64_t>(line.size()) + 1;
   }
@@ -58,7 +58,7 @@ bool audit_log::note(const audit_entry& e) {
   auto digest = digest_of(text);
   text += '\n';
   if (::write(file_, text.data(), text.size()) != static_cast<ssize_t>(text.size())) {
-    (void)!::ftruncate(file_, end_);  // half a line is none; where this fails, too, the next start mends it
+    (void)!::ftruncate(file_, end_);  // drop the partial line; if this fails too, the next start repairs it
     return false;
   }
   end_ += static_cast<std::int64_t>(text.size());

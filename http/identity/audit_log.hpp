@@ -1,7 +1,7 @@
-// Who managed the node, and who was refused: a file that tells when somebody has changed it.
+// A tamper-evident log of management actions and denied requests.
 //
-// Each line has the digest of the one before it. So nobody changes, removes or adds a line without changing all that follow, and the last
-// digest, noted elsewhere, vouches for the whole. FROZEN: docs/formats/audit.md.
+// Each line includes the digest of the previous line. So changing, removing or inserting a line changes all later ones, and the last
+// digest, stored elsewhere, authenticates the whole file. FROZEN: docs/formats/audit.md.
 #pragma once
 
 #include <cstdint>
@@ -22,14 +22,14 @@ struct audit_entry {
 
 class audit_log {
  public:
-  /// Goes on behind what is there. Throws std::runtime_error where it cannot.
+  /// Opens the file for appending. Throws std::runtime_error on failure.
   explicit audit_log(const std::filesystem::path& file);
   ~audit_log();
   audit_log(const audit_log&) = delete;
   audit_log& operator=(const audit_log&) = delete;
 
-  /// False: it could not be written. Of refusals, which anybody can cause, only the first 60 of each minute are noted; the next line says
-  /// how many are missing. Any thread; waits for no disk.
+  /// Returns false if the write failed. Anyone can cause denials, so only the first 60 per minute are logged; the next line counts the
+  /// omitted ones. Thread-safe; does not wait for the disk.
   bool note(const audit_entry& entry);
 
  private:

@@ -1,4 +1,4 @@
-// Development tokens: for those who have no authorisation server yet.
+// Development tokens, for use without an authorization server.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@ namespace crema::identity {
 
 struct development_claims {
   std::vector<std::string> roles;
-  std::vector<std::pair<std::string, std::string>> more;  ///< what is the person's own: "phoneNumber", "01012345678"
+  std::vector<std::pair<std::string, std::string>> more;  ///< claims of ownership: "phoneNumber", "01012345678"
   std::int64_t from_s = 0, until_s = 0;                   ///< since 1970
 };
 
-/// A token of the default issuer, signed with the key in `directory`. That is made where it is missing, and tokens.json beside it has what
-/// checks it: for security.keysFile. Throws std::runtime_error, storage::storage_error.
+/// Creates a token of the default issuer, signed with the key in `directory`, which is generated if missing. tokens.json in that directory
+/// has the public key, for security.keysFile. Throws std::runtime_error, storage::storage_error.
 std::string make_development_token(const std::filesystem::path& directory, const development_claims& says);
 
 }  // namespace crema::identity

@@ -34,7 +34,7 @@ bool is_digest(std::string_view text) {
          text.find_first_not_of("0123456789abcdef", digest_begin.size()) == std::string_view::npos;
 }
 
-// How it is known; throws where the entry does not say.
+// The machine's credential. Throws if the entry has none.
 std::string mark_of(const json& entry) {
   if (!entry.is_object() || text_at(entry, "sub").empty()) throw std::invalid_argument("has no name (sub)");
   const auto key = text_at(entry, "key"), certificate = text_at(entry, "certificate");
@@ -46,7 +46,7 @@ std::string mark_of(const json& entry) {
   return key.empty() ? "certificate:" + certificate : key;
 }
 
-// By how they are known; throws where one of them is wrong.
+// Indexes machines by credential. Throws if an entry is invalid.
 std::unordered_map<std::string, std::shared_ptr<const person>> machines_in(json entries, const std::filesystem::path& file) {
   std::unordered_map<std::string, std::shared_ptr<const person>> found;
   std::size_t number = 0;

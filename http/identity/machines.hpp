@@ -1,6 +1,6 @@
-// Programs that come with an API key or a certificate, where people have tokens. A file lists them: docs/access.md.
+// Machine clients, which authenticate by API key or certificate instead of a token. A file lists them: docs/access.md.
 //
-// An entry says what a token would say, and how the machine is known:
+// An entry has the claims of a token, and the machine's credential:
 //   {"machines": [{"sub": "till-3", "roles": ["barista"], "exp": 1830000000, "key": "sha256:…"},
 //                 {"sub": "books", "roles": ["manager"], "certificate": "books.example"}]}
 #pragma once
@@ -22,14 +22,13 @@ namespace crema::identity {
 struct machine {
   std::string name;
   std::vector<std::string> roles;
-  std::vector<std::pair<std::string, std::string>> more;  ///< what is its own, as in a token
-  std::string certificate;                                ///< the name (CN) in the one that it shows; empty: it gets a key
+  std::vector<std::pair<std::string, std::string>> more;  ///< claims of ownership, as in a token
+  std::string certificate;                                ///< the certificate's name (CN); empty: it gets a key
   std::int64_t until_s = 0;                               ///< since 1970; 0: for ever
 };
 
-/// Writes it into the file, which is made where it is missing, in place of a machine of the same name. Returns its key, of which the file
-/// has only the digest; empty: it shows a certificate. Throws std::invalid_argument where the file is none of these,
-/// storage::storage_error.
+/// Adds the machine to the file, or replaces one of the same name. Creates the file if needed. Returns the API key, of which only the
+/// digest is stored; empty if the machine uses a certificate. Throws std::invalid_argument for a malformed file, storage::storage_error.
 std::string add_machine(const std::filesystem::path& file, const machine& m);
 
 bool is_api_key(std::string_view text) noexcept;
@@ -46,7 +45,7 @@ class machine_list {
   verdict judge_certificate(const std::string& name, std::int64_t now_s) const;
 
  private:
-  using machines = std::unordered_map<std::string, std::shared_ptr<const person>>;  ///< by how they are known, as the file has it
+  using machines = std::unordered_map<std::string, std::shared_ptr<const person>>;  ///< by credential, as in the file
   machines read() const;
   verdict judge(const std::string& known_by, std::int64_t now_s, const char* unknown) const;
 

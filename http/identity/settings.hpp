@@ -1,4 +1,4 @@
-// Which tokens count.
+// Settings for token validation.
 #pragma once
 
 #include <chrono>
@@ -9,19 +9,19 @@
 namespace crema::identity {
 
 struct token_settings {
-  std::filesystem::path keys_file;  ///< a JSON Web Key Set; empty: nobody needs a token
+  std::filesystem::path keys_file;  ///< a JSON Web Key Set; empty: no token is required
   std::string keys_url;             ///< where it comes from, if it is not given as a file
   std::chrono::seconds keys_every{300};
   std::string issuer = "crema", audience = "crema";
-  std::string roles_claim = "roles";  ///< where in a token the roles stand: "realm_access.roles"
-  std::int64_t leeway_s = 60;         ///< by which clocks may differ
+  std::string roles_claim = "roles";  ///< the path of the roles claim: "realm_access.roles"
+  std::int64_t leeway_s = 60;         ///< allowed clock skew
 };
 
-/// How people sign in at the issuer by a browser (OpenID Connect).
+/// Settings for browser sign-in at the issuer (OpenID Connect).
 struct sign_in_settings {
-  std::string client_id;          ///< as the issuer knows this node; empty: nobody signs in there
-  std::string client_secret;      ///< empty: it knows it without one
-  std::string scopes = "openid";  ///< what it is asked for
+  std::string client_id;          ///< empty: browser sign-in is off
+  std::string client_secret;      ///< empty: a public client
+  std::string scopes = "openid";  ///< the OAuth scopes to request
 };
 
 }  // namespace crema::identity

@@ -28,7 +28,7 @@ using process::freed;
 using jws_ptr = std::unique_ptr<cjose_jws_t, freed<cjose_jws_release>>;
 using jwk_ptr = std::unique_ptr<cjose_jwk_t, freed<cjose_jwk_release>>;
 
-// Of which kind of key a signature of this name is; empty: it does not count.
+// The key type for this algorithm; empty if the algorithm is not accepted.
 std::string_view key_type_of(std::string_view algorithm) {
   const auto begins = [&](std::string_view with) { return algorithm.size() == 5 && algorithm.starts_with(with); };
   if (algorithm == "EdDSA") return "OKP";
@@ -42,7 +42,7 @@ bool is_for(const json& claims, const std::string& audience) {
   return found->is_array() ? std::find(found->begin(), found->end(), audience) != found->end() : *found == audience;
 }
 
-// cjose ends the process where something else stands in it.
+// Validates the input before it is passed to cjose, which ends the process on other characters.
 bool is_base64url(std::string_view text) {
   return text.size() % 4 != 1 && std::all_of(text.begin(), text.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
@@ -73,7 +73,7 @@ std::optional<token_parts> parts_of(std::string_view token) {
   return parts;
 }
 
-// Some signatures can be written in several ways, but not what they stand for.
+// A signature may have several encodings, but the signed text has only one.
 std::string_view signed_text(std::string_view token) { return token.substr(0, token.rfind('.')); }
 
 using edwards_ptr = std::unique_ptr<EVP_PKEY, freed<EVP_PKEY_free>>;
@@ -94,7 +94,7 @@ bool is_signed_by(EVP_PKEY* key, const token_parts& token) {
                           reinterpret_cast<const unsigned char*>(token.signed_text.data()), token.signed_text.size()) == 1;
 }
 
-// What is public of a key of RSA or an elliptic curve; null: it is none.
+// The public part of an RSA or EC key; null for anything else.
 jwk_ptr public_key(const json& key) {
   json known{{"kty", text_at(key, "kty")}};
   if (known["kty"] == "EC") known["crv"] = text_at(key, "crv");
@@ -115,7 +115,7 @@ bool is_signed_by(const cjose_jwk_t* key, const std::string& token) {
 
 constexpr std::size_t secret_digits = 64;  // of random_secret()
 
-// As URLs have it (RFC 4648, 5).
+// RFC 4648, section 5.
 std::string to_base64url(std::string_view bytes) {
   auto text = to_base64(bytes);
   std::replace(text.begin(), text.end(), '+', '-');

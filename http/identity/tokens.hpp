@@ -1,7 +1,7 @@
-// Checks signed tokens (JWT, RFC 7519), also those that answer an attempt to sign in at the issuer. docs/access.md.
+// Verifies signed tokens (JWT, RFC 7519), including the ID tokens of a sign-in. docs/access.md.
 //
-// Only signatures that a public key can check count (RS, PS, ES, EdDSA): never "none", and never a shared secret, for which a public key
-// could be taken.
+// Accepts only public-key signatures (RS, PS, ES, EdDSA). Rejects "none", and shared-secret algorithms, for which a public key could be
+// misused as the secret.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,12 @@
 
 namespace crema::identity {
 
-// What does not count any more, though its time has not come: tokens of people who have signed out. Only digests are kept, each until what
-// it stands for ends by itself. Any thread.
+// Revoked, unexpired credentials, such as the tokens of signed-out users. Stores only digests, each until expiry. Thread-safe.
 class revocation_list {
  public:
-  static constexpr std::size_t entries_max = 10'000;  ///< beyond, what would end first is forgotten first
+  static constexpr std::size_t entries_max = 10'000;  ///< beyond it, the earliest to expire is evicted
 
-  /// False: it was there.
+  /// Returns false if it was already listed.
   bool add(std::string_view text, std::int64_t until_s, std::int64_t now_s);
   bool has(std::string_view text) const;
 
@@ -46,11 +45,11 @@ class token_judge {
 
   /// Reads the keys again. Throws as the constructor does; then the old ones stay. Any thread.
   void reload();
-  /// Any thread. A token that was seen lately costs a look into a table.
+  /// Thread-safe. Recently verified tokens are cached.
   verdict judge(const std::string& token, std::int64_t now_s) const;
-  /// The answer to somebody's sign-in, for the client that asked, with the nonce that it sent. Any thread.
+  /// Verifies the ID token of a sign-in against the client id and nonce. Thread-safe.
   verdict judge_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
-  /// Its owner has signed out: it does not count any more, also in another spelling. Nothing where it does not count anyway. Any thread.
+  /// Revokes a token at sign-out, in all its encodings. Ignores an invalid token. Thread-safe.
   void revoke(const std::string& token, std::int64_t now_s);
 
  private:
@@ -70,16 +69,16 @@ class token_judge {
   revocation_list revoked_;
 };
 
-/// One attempt to sign in at the issuer (OpenID Connect). While the browser is there, it keeps the attempt's text, and nobody else does: so
-/// the answer may come to another node. State, nonce and the verifier of PKCE (RFC 7636) are digests of that text, so only the browser that
-/// began can end it, and all three belong to one attempt. Immutable.
+/// One OpenID Connect sign-in attempt. Only the browser stores the attempt's text, so any node can handle the callback. The state, nonce
+/// and PKCE verifier (RFC 7636) are digests of that text, which binds all three to one attempt and to the browser that started it.
+/// Immutable.
 class sign_in_attempt {
  public:
   static constexpr std::int64_t lasts_s = 600;
 
   /// `then`: where the browser goes afterwards; without a space.
   static sign_in_attempt begin(std::string_view then, std::int64_t now_s);
-  /// What text() was. Nothing: it is no attempt, or too old.
+  /// Parses the output of text(). Returns nullopt if it is invalid or expired.
   static std::optional<sign_in_attempt> read(std::string_view text, std::int64_t now_s);
 
   const std::string& text() const noexcept { return text_; }

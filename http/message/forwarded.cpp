@@ -127,9 +127,9 @@ void read_forwarded(request& r, const address_list& trusted) {
   std::vector<forwarded_element> elements;
   for (std::string_view rest = r.forwarded; !rest.empty();)
     if (const auto element = take(rest, ','); !element.empty()) elements.push_back(parse_element(element));
-  // Never empty: that somebody speaks for others is known, even if not for whom.
+  // Never empty: the request was forwarded, even if its client is unknown.
   r.x_forwarded_for = "unknown";
-  for (auto at = elements.rbegin(); at != elements.rend(); ++at) {  // from the right: what stands further left may be the client's own
+  for (auto at = elements.rbegin(); at != elements.rend(); ++at) {  // from the right: the client may have forged earlier elements
     r.x_forwarded_proto = at->proto;
     r.x_forwarded_host = at->host;
     if (!parse_address(at->by_whom)) break;
@@ -176,7 +176,7 @@ std::string_view client_address(const request& r, const address_list& trusted) {
   if (!r.trusted_peer) return r.remote_address;
   std::string_view rest = r.x_forwarded_for;
   std::string_view client = r.remote_address;
-  while (!rest.empty()) {  // from the right: what stands further left was written by the client
+  while (!rest.empty()) {  // from the right: earlier entries came from the client
     const auto comma = rest.rfind(',');
     const auto entry = trimmed(comma == std::string_view::npos ? rest : rest.substr(comma + 1));
     if (entry.empty() && comma != std::string_view::npos) {

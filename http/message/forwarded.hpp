@@ -1,7 +1,8 @@
-// Who the client is and under which address it knows us: Host, X-Forwarded-*, Forwarded (RFC 7239) and the proxies that may send them.
+// Determines the client's address and the server's external URL from Host, X-Forwarded-* and Forwarded (RFC 7239), given the trusted
+// proxies.
 //
-// X-Forwarded-For, -Proto, -Host and -Port go before Forwarded: where one of them was sent, Forwarded is not read. Most proxies set the
-// former and pass on whatever Forwarded a client made up. X-Forwarded-Prefix, which Forwarded has nothing for, counts beside both. Pure.
+// If any of X-Forwarded-For, -Proto, -Host or -Port is present, Forwarded is ignored: most proxies set the former, and pass on a Forwarded
+// header that the client may have forged. X-Forwarded-Prefix has no equivalent in Forwarded, and applies with both. Pure.
 #pragma once
 
 #include <array>
@@ -40,17 +41,17 @@ bool is_authority(std::string_view text) noexcept;
 /// "https://shop.example/api": what absolute links begin with. `own_prefix` as in the settings.
 std::string base_url(const request& r, std::string_view own_prefix);
 
-/// A proxy speaks for somebody else.
+/// Whether a proxy forwarded the request.
 bool was_forwarded(const request& r) noexcept;
 
 /// The path that the proxy in front takes off ("/shop"), or "".
 std::string_view forwarded_prefix(const request& r) noexcept;
 
-/// Writes what Forwarded says into the fields of X-Forwarded-*, where none of these was sent: of its elements the one that the outermost
-/// of the trusted proxies added. Once a request, before anything reads them.
+/// If no X-Forwarded-* header was sent, fills their fields from the Forwarded element that the outermost trusted proxy added. Call once per
+/// request, before those fields are read.
 void read_forwarded(request& r, const address_list& trusted);
 
-/// Under which a client asked for us, in parts.
+/// The server address that the client used.
 struct server_address {
   std::string scheme, host;  ///< an IPv6 address without brackets
   std::uint16_t port = 0;

@@ -1,5 +1,5 @@
-// A request as the router sees it and an answer as it gives it: plain data, no Beast; and the syntax of header fields and targets. A
-// session owns one request and uses it again for the next, so that its strings keep their memory.
+// Requests and responses as plain data without Beast, and parsers for header fields and targets. A session reuses one request object, so
+// that its strings keep their capacity.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ struct request {
   std::string target;     ///< as sent, until check_header() (connection/parser.hpp) has brought it into origin form
   std::string body;
 
-  // Headers that mean something here. Empty: not sent (an empty Idempotency-Key is told apart by has_idempotency_key).
+  // The headers that Crema uses. Empty: not sent (an empty Idempotency-Key is told apart by has_idempotency_key).
   std::string host, accept, content_type, content_encoding, expect, authorization;
   std::string if_match, if_none_match, idempotency_key, traceparent, tracestate, last_event_id, user_agent;
   std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix;
@@ -48,28 +48,28 @@ struct request {
   bool has_guest_key = false;
   bool has_transfer_encoding = false;
 
-  // What the session knows.
+  // Set by the session.
   std::string remote_address;    ///< of the peer, numeric
-  std::string certificate_name;  ///< which the peer has proven to have; empty: none
+  std::string certificate_name;  ///< from the verified client certificate; empty: none
   std::string local_authority;   ///< "127.0.0.1:8080": stands in where no usable Host was sent
-  bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded may be believed
+  bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
   bool over_tls = false;         ///< or is sent there
-  bool has_left = false;         ///< the peer, as of the end of an operation_plan
+  bool has_left = false;         ///< the peer had disconnected when an operation_plan ended
   trace_context trace;
   timestamp now;
-  std::int64_t ticks_ms = 0;                       ///< of a clock that is never set, for what is counted by time
+  std::int64_t ticks_ms = 0;                       ///< monotonic, for time-based limits
   std::uint64_t network = 0;                       ///< only with a guest's key: a hash of the client's address, as client_at() has it
-  std::shared_ptr<const identity::person> device;  ///< whose session the request shows; null: none, or it does not count
+  std::shared_ptr<const identity::person> device;  ///< from the session; null: none, or invalid
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
   shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
 
-  // Of one that another node of the cluster passed on; a session leaves both as they are.
-  bool from_node = false;  ///< its sender was let in there
-  std::string base;        ///< what links begin with
+  // For a request that another node forwarded. A session does not change these two.
+  bool from_node = false;  ///< that node has admitted the sender
+  std::string base;        ///< the base URL of links
 
   std::string_view path() const noexcept { return std::string_view(target).substr(0, target.find('?')); }
-  /// For the next request of the same connection: what the session knows stays.
+  /// Resets it for the connection's next request. Keeps the fields that the session set.
   void clear();
 };
 
@@ -85,10 +85,10 @@ struct response {
   bool close = false;                                ///< the connection cannot go on after this
   std::optional<std::uint64_t> version = {};         ///< of the aggregate that the body shows
   std::string tag = {};                              ///< its entity tag, without quotes: see representation.hpp
-  bool never_changes = false;                        ///< what is here under this path
+  bool never_changes = false;                        ///< the content at this path is immutable
   std::string_view constant = {};                    ///< in place of `body`: bytes that are there as long as the program runs
   std::string_view encoding = {};                    ///< what the body is encoded in, as Content-Encoding names it; empty: nothing
-  std::optional<std::string> signed_in_or_out = {};  ///< who has, for the audit log
+  std::optional<std::string> signed_in_or_out = {};  ///< the principal, for the audit log
   std::string_view history = {};                     ///< in which `version` counts
 
   std::string_view content() const noexcept { return constant.empty() ? std::string_view(body) : constant; }
@@ -198,8 +198,8 @@ std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
 /// A number of at most 63 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
-/// The target as logs and spans may have it: without the values that a list looks for, which are phone numbers and the like, or that
-/// somebody signs in or returns from a service with. `room` keeps what had to be changed.
+/// Redacts a target for logs and spans: removes search values, such as phone numbers, and the parameters of sign-ins and of returns from a
+/// service. `room` holds the result if it differs.
 std::string_view without_searched_values(std::string_view target, std::string& room);
 
 }  // namespace crema::http

@@ -1,5 +1,5 @@
-// The one place that turns rejections and protocol errors into HTTP: RFC 9457 plus the fields of the original services.
-// Each kind has a page under /problems/<slug>, and docs/errors/README.md is the same table (a test holds it to that). Pure.
+// The one place that turns rejections and protocol errors into HTTP: RFC 9457 plus the fields of the original services. Each kind has a
+// page under /problems/<slug>, and docs/errors/README.md is the same table (a test checks that). Pure.
 #pragma once
 
 #include <cstdint>
@@ -72,15 +72,15 @@ struct problem {
 };
 
 problem to_problem(const rejection& why);
-/// The client has not proven who it is. `more`: of WWW-Authenticate, behind the scheme.
+/// The client is not authenticated. `more`: the WWW-Authenticate parameters after the scheme.
 problem unauthorized(std::string detail, std::string_view more = {});
-/// What a person is told who may not do something. It says nothing of what is there.
+/// The principal lacks permission. Reveals nothing about the data.
 inline problem not_allowed(std::string detail) { return {problem_code::forbidden, std::move(detail)}; }
 inline problem invalid_target() { return {problem_code::bad_request, "The request target is not valid."}; }
 /// The detail begins with the name: "size: a number is expected."
 problem bad_parameter(std::string_view name, std::string_view detail);
 problem invalid_field(std::string_view name, std::string_view detail);
-/// A condition that is no list of entity tags; `name`: of its header.
+/// A conditional header, named `name`, is not a list of entity tags.
 inline problem unreadable_tags(std::string_view name) { return bad_parameter(name, "a list of ETags in quotes or * is expected."); }
 /// " Did you mean 'qty'?", or "" where none of the known names is near.
 std::string did_you_mean(std::string_view name, const std::vector<std::string_view>& known);

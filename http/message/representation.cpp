@@ -60,7 +60,7 @@ preference preference_for(std::string_view accept, std::string_view type, std::s
   return best;
 }
 
-// A type that is named, and that nothing says the other is wanted more than.
+// Whether the type is listed explicitly, and the other type is not preferred to it.
 bool is_preferred(const preference& named, const preference& other) noexcept {
   if (named.specificity < 3 || named.q <= 0) return false;
   return other.specificity < 3 || named.q > other.q || (named.q == other.q && named.order < other.order);

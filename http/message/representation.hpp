@@ -1,5 +1,4 @@
-// The representation that an answer is: its media type and coding (by Accept), its entity tag and the conditions on it, its cache policy.
-// Any thread.
+// Content negotiation (media type and coding), entity tags, conditional requests and cache policy. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +22,7 @@ bool prefers_event_stream(std::string_view accept);
 bool prefers_csv(std::string_view accept);
 /// Which times an answer has: RFC 3339 where a media type of `accept` has the parameter times=rfc3339.
 time_form asked_times(std::string_view accept);
-/// HAL or plain JSON, as a constant that tells of the times, too.
+/// The constant media type for HAL or plain JSON, including the time format.
 std::string_view rows_media(std::string_view accept);
 /// application/json or anything +json that is a document, in UTF-8; a JSON Patch is a program.
 bool is_json(std::string_view content_type);
@@ -38,14 +37,14 @@ constexpr std::string_view name_of(coding c) noexcept { return c == coding::zstd
 /// where the library cannot (it has no memory).
 std::string compress(coding c, std::string_view text);
 
-/// What Accept-Encoding wants most; of what it wants as much, zstd before gzip before neither. Only what it names: `*` means gzip.
-/// `has_zstd`: whether that is there to choose.
+/// The coding that Accept-Encoding prefers. Ties go to zstd, then gzip, then identity. Only listed codings count; `*` means gzip.
+/// `has_zstd`: whether zstd is available.
 coding preferred_coding(std::string_view accept_encoding, bool has_zstd = true);
 
-// A tag is `"<version>-<history>-<hash>"`, where an aggregate is shown, and `"<hash>"` elsewhere; `-gzip` or `-zstd` follows where the body
-// is sent so. The hash is of media type and body, so each representation has a tag of its own, and a restored or rebuilt row that has its
-// old version again has not its old tag. The version is what If-Match means: whichever representation was read, it was of that state.
-// Versions are given out again in a new history, so a tag that names another history names no version.
+// An entity tag is `"<version>-<history>-<hash>"` for an aggregate, and `"<hash>"` otherwise, plus `-gzip` or `-zstd` for a compressed
+// body. The hash covers media type and body. So each representation has its own tag, and a restored or rebuilt row does not get an old tag
+// just by reusing a version. If-Match compares the version, whichever representation was read. A new history reuses versions, so a tag from
+// another history matches no version.
 
 /// Without quotes.
 std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body,
@@ -67,22 +66,22 @@ bool names_representation(const tag_list& list, std::string_view tag) noexcept;
 /// Those versions that the list names in this history. `weak`: a W/ counts too.
 std::vector<std::uint64_t> versions_in(const tag_list& list, bool weak, std::string_view history = {});
 
-/// Who may keep the answers of a route to GET and HEAD. What is read must never be older than what was written, so caches ask each time.
+/// Which caches may store a route's GET and HEAD responses. Reads must never be stale, so caches always revalidate.
 enum class cache_policy : std::uint8_t {
-  no_store,       ///< commands, problems, what is for operators: these carry no tag, and conditions on them mean nothing
+  no_store,       ///< commands, problems and operator paths: no entity tag, and conditions are ignored
   private_cache,  ///< customers' data and links: only their reader
-  shared_cache    ///< documents that hold nobody's data
+  shared_cache    ///< documents without user data
 };
 
-/// Appends Cache-Control and Vary. `never_changes`: what is under its path; `is_compressed`: for clients that accept it.
+/// Appends Cache-Control and Vary. `never_changes`: the content is immutable; `is_compressed`: for clients that accept it.
 void append_cache_lines(std::string& head, cache_policy by, bool never_changes, bool is_compressed);
 
-/// Of event streams: what is read depends on Accept, and on the moment. nginx and those built on it hold events back without the last line.
+/// Headers for event streams, which vary by Accept and over time. Without the last line, nginx and its derivatives buffer the events.
 inline constexpr std::string_view stream_lines = "Cache-Control: no-store\r\nVary: Accept\r\nX-Accel-Buffering: no\r\n";
 
-/// Gives an answer its entity tag where it shows a version or `kept` holds, and carries out If-Match and If-None-Match of a read
-/// (RFC 9110, 13.2.2): the answer stays, or becomes 304, 412, or 400 where the condition cannot be read.
-/// `as`: the coding that the body will be sent in, which is part of its tag.
+/// Adds the entity tag if the response has a version or `kept` is true, and evaluates If-Match and If-None-Match for a read (RFC 9110,
+/// 13.2.2). The response may become 304, 412, or 400 for a malformed condition.
+/// `as`: the body's content coding, which is part of the tag.
 void validate(response& r, const request& q, bool kept, coding as = coding::identity, std::string_view history = {});
 
 /// The coding for an answer, by its length and Accept-Encoding. `bytes_min` 0: none.

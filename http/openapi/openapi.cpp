@@ -119,7 +119,7 @@ void collect_references(const json& part, std::set<std::string>& found) {
     for (const auto& inner : part) collect_references(inner, found);
 }
 
-// What one system has no use for: not each has a plain array, or faults.
+// Drops components that this system does not use, such as those for plain arrays or faults.
 void drop_unused(json& document) {
   for (bool dropped = true; dropped;) {
     std::set<std::string> used;
@@ -143,7 +143,7 @@ void drop_limits(json& part) {
     for (auto& inner : part) drop_limits(inner);
 }
 
-// What is sent is checked as strictly as its schema says; everything else is answered.
+// Request schemas stay strict. All other schemas describe responses, and become extensible.
 void let_answers_grow(json& document) {
   std::set<std::string> sent;
   for (const auto& item : document["paths"])

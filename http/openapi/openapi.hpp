@@ -12,8 +12,8 @@
 
 namespace crema::http {
 
-/// `prefix`: below which the system is served. `times`: which of them a client asks for that is made of this document.
-/// `own`: the system's settings; the webhooks of the services that they use are described. nullptr: no webhooks are.
+/// `prefix`: the system prefix. `times`: the time format that generated clients request. `own`: the system's settings; the webhooks of the
+/// services that they use are described. nullptr: no webhooks are.
 nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_declaration& system, const server_settings& settings,
                                 const std::string& prefix, time_form times = time_form::basic, const system_settings* own = nullptr);
 

@@ -1,4 +1,4 @@
-// What the files of this folder share: short names for the parts of an OpenAPI document, and what each of the files adds to it. Pure.
+// Shared by the files of this folder: helpers that build parts of an OpenAPI document, and each file's entry points. Pure.
 #pragma once
 
 #include <cstdint>
@@ -58,19 +58,19 @@ json open_object(const std::vector<members>& required, const std::vector<members
 json object(const std::vector<members>& required, const std::vector<members>& optional = {});
 json link_schema();
 
-/// A resource as it is answered. Every field is there; what no command takes is read-only. `_links` and `id` are there or not.
+/// The response schema of a resource. Every field is required, except `_links` and `id`. Fields that no command accepts are read-only.
 json row_schema(const resource_declaration& resource, time_form times);
 /// The body of one command; a transition's carries the status that chooses it.
 json body_schema(const resource_declaration& resource, const verb_declaration& verb, time_form times);
 /// The value of a finder's parameter.
 json parameter_schema(const field_spec& field);
-/// A body that would be accepted by its form, made of the fields' examples. Null where a required field has none.
+/// A well-formed body, built from the fields' examples. Null if a required field has none.
 json example_body(const verb_declaration& verb);
-/// Of what is answered: a later release may add members, and values of an enumeration. Generated clients refuse what an `enum` does not
-/// have, so the values are named as `x-extensible-enum`.
+/// Makes a response schema extensible, since later releases may add members and enumeration values. Generated clients reject values outside
+/// an `enum`, so `x-extensible-enum` is used instead.
 void allow_additions(json& schema);
 
-/// What operators' paths answer, for components/schemas.
+/// The response schemas of the operator endpoints, for components/schemas.
 json operator_schemas();
 
 json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);

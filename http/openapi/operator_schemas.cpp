@@ -1,4 +1,4 @@
-// What operators' paths answer, in the OpenAPI document. The console's types are made of it, so it names every field.
+// OpenAPI response schemas of the operator endpoints. The console's types are generated from them, so they list every field.
 #include "base/telemetry/history.hpp"
 #include "http/openapi/openapi_parts.hpp"
 

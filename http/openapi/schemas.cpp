@@ -1,8 +1,8 @@
-// JSON Schemas (2020-12) of what is answered and of what is accepted, from the field lists. Pure.
+// JSON Schemas (2020-12) of requests and responses, generated from the field lists. Pure.
 //
-// A request may say more than it has to: a number as a text, a text as a number, null for what is not sent, and what was read with the
-// resource. The schemas say so too, because they forbid everything else. Where a value has several forms, the first is the one that is
-// answered. What is answered is open: a client that was made of these schemas has to live with a later release.
+// Requests are lenient: a number as a string, a string as a number, null for an omitted field, and members read with the resource. Request
+// schemas list these forms, because they forbid everything else. Responses use the first listed form. Response schemas are open, so that
+// generated clients work with later releases.
 #include <algorithm>
 #include <limits>
 
@@ -126,7 +126,7 @@ json answered_property(const field_spec& f, time_form times) {
   if (f.kind == field_kind::record) add_answered(property, f.parts, times);
   if (f.kind == field_kind::list) {
     property["items"] = answered_property(f.parts.front(), times);
-    property.erase("minItems");  // only requests are held to it
+    property.erase("minItems");  // applies only to requests
   }
   return property;
 }

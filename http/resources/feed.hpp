@@ -17,11 +17,11 @@ void append_event(std::string& out, const system_declaration& system, const stor
 /// every type.
 void append_feed_entry(std::string& out, const query_port& door, const stored_event& e, bool sse, time_form times = time_form::basic);
 
-/// "0123456789abcdef-17": an offset behind its history.
+/// "0123456789abcdef-17": the history id and an offset.
 std::string place_of(const query_port& door, std::uint64_t offset);
 
-/// An SSE event "reset": why the follower's place is lost, and which history there is. The browser's last id stays, so that a page that
-/// does not listen to it is told again and does not take old events for new ones.
+/// Appends the SSE event "reset", with the reason why the subscriber's position is lost, and the current history. The browser's last id is
+/// unchanged, so a page that ignores the event gets it again, and never mistakes old events for new ones.
 void append_feed_reset(std::string& out, const query_port& door, const std::string& why);
 
 }  // namespace crema::http

@@ -38,7 +38,7 @@ rejection unknown_sort_field(std::string_view name, const record_type& row) {
                                did_you_mean(name, known));
 }
 
-// "phoneNumber,qty,desc" to the keys. A field that is sorted by already adds nothing, and so does nothing.
+// "phoneNumber,qty,desc" to the keys. Repeated and empty fields are ignored.
 std::optional<rejection> add_sort_keys(std::string_view text, const record_type& row, std::vector<sort_key>& keys) {
   const bool descending = take_direction(text).value_or(false);
   while (!text.empty()) {
@@ -109,7 +109,7 @@ std::optional<rejection> add_filter(const std::string& name, std::string_view te
   return std::nullopt;
 }
 
-// FNV-1a. It tells a mistake, and need not stand an attack.
+// FNV-1a. Detects mistakes; need not resist attacks.
 std::uint64_t cursor_hash(std::string_view bytes, std::uint64_t hash = 0xcbf29ce484222325) {
   for (const char c : bytes) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001b3;
   return hash;

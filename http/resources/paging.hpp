@@ -1,4 +1,4 @@
-// What a query string asks of a list: filters, order, and a page by its number or by a cursor (docs/queries.md). Pure.
+// Parses the query string of a list: filters, order, and a page by its number or by a cursor (docs/queries.md). Pure.
 #pragma once
 
 #include <cstdint>
@@ -39,8 +39,8 @@ struct paging {
   std::string encode(const page_cursor& to) const;
 };
 
-/// Sizes above `size_max` are cut to it. `finder` may be null; its own parameters are left to the caller.
-/// Malformed, with the parameter's name: also one that means nothing, or is repeated.
+/// Sizes above `size_max` are cut to it. `finder` may be null; its own parameters are left to the caller. Rejects a malformed, unknown or
+/// repeated parameter by name.
 result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
                             std::uint32_t size_default, std::uint32_t size_max);
 

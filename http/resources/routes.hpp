@@ -17,20 +17,20 @@
 namespace crema::http {
 
 using route_id = std::uint16_t;
-/// Of requests for what is not there.
+/// The route of requests that match no path.
 inline constexpr route_id unmatched = 0;
 inline constexpr std::string_view read_only = "GET, HEAD, OPTIONS";
 inline constexpr std::string_view accept_patch = "Accept-Patch: application/merge-patch+json, application/json\r\n";
 
-/// What holds for a path. Without any, it shows data: to those who may read them, and only they may keep the answer.
+/// Properties of a path. A path without any serves data: it needs read permission, and only private caches may store the response.
 enum class path_trait : std::uint16_t {
   none = 0,
-  for_everybody = 1,   ///< says nothing of anybody: links, schemas, probes
-  is_document = 2,     ///< holds nobody's data, so anybody may keep the answer
-  no_store = 4,        ///< nobody may
+  for_everybody = 1,   ///< public: links, schemas, probes
+  is_document = 2,     ///< has no user data, so shared caches may store it
+  no_store = 4,        ///< must not be cached
   is_operation = 8,    ///< for operators: no-store, leaves no span, and each change is audited
-  is_management = 16,  ///< behind http.managementToken where nobody is asked for an identity
-  for_managers = 32,   ///< of an operation: they may look, too
+  is_management = 16,  ///< needs http.managementToken if authentication is off
+  for_managers = 32,   ///< an operation that managers may read, too
   by_leader = 64,      ///< it shows or changes actors, which only the leader of a cluster has
   reads_data = 128,    ///< of the system: see route_table::reads_data
   is_page = 256,       ///< leaves no span; what is below it belongs to it
@@ -50,7 +50,7 @@ struct site;
 struct call;
 using handler = action (*)(const site&, const std::shared_ptr<const call>&);
 
-/// All that is said about a path that every system has: a row of handlers/paths.cpp.
+/// Describes a path that every system has: a row of handlers/paths.cpp.
 struct fixed_path {
   std::string_view path;  ///< "/actuator/faults/{id}"
   path_trait traits = path_trait::none;
@@ -87,16 +87,16 @@ struct webhook_entry {
 
 class route_table {
  public:
-  /// Both outlive the table. The numbers of `fixed` are their places, the first of which is for what is unmatched.
+  /// Both must outlive the table. The route ids of `fixed` are their positions; the first is for unmatched requests.
   explicit route_table(const system_declaration& system, std::span<const fixed_path> fixed = {});
 
   const resource_entry* find(std::string_view collection) const noexcept;
   /// `segments`: of the path, without the system's prefix. nullptr: there is none.
   const fixed_path* find_fixed(std::span<const std::string> segments) const noexcept;
   route_id id_of(const fixed_path& p) const noexcept { return static_cast<route_id>(&p - fixed_.data()); }
-  /// Whether this path shows data of the system. In a cluster its answer waits until this node has all of it, and is 503 where no
-  /// majority is left; everything else is answered by any node at any time. `path`: below the system's prefix, as it was sent. Nothing:
-  /// there is none that is written like this.
+  /// Whether the path serves the system's data. In a cluster, such a read waits until this node is current, and returns 503 without a
+  /// majority; any node serves other paths at any time. `path`: as sent, without the system prefix. Returns nullopt if no path has this
+  /// exact spelling.
   std::optional<bool> reads_data(std::string_view path) const noexcept;
   const std::vector<resource_entry>& resources() const noexcept { return resources_; }
   const std::vector<std::string>& templates() const noexcept { return templates_; }

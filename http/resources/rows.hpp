@@ -22,12 +22,12 @@ struct page_link {
   std::string_view name;  ///< first, prev, next, last
   std::string href;
 };
-/// Those that exist; none where there is one page. `url` has no query; `other_query` are the parameters, encoded, that each link has to
-/// carry ("phoneNumber=010", may be empty).
+/// The paging links; none for a single page. `url` has no query; `other_query` are the parameters, encoded, that each link has to carry
+/// ("phoneNumber=010", may be empty).
 std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found);
 /// The value of a Link header (RFC 8288).
 std::string link_header(const std::vector<page_link>& links);
-/// The URI template of a collection as it was asked for: what the query does not say of page, size and sort can be filled in.
+/// The URI template of the requested collection. Page, size and sort are variables unless the query sets them.
 std::string collection_template(std::string_view url, std::string_view query);
 /// Appends `"page":{…}`.
 void append_page_member(std::string& out, const paging& p, const page& found);

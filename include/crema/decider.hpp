@@ -1,22 +1,23 @@
-// What a pure decision gets and gives.
+// The inputs and outputs of a decider. An aggregate's rules are these pure functions:
 //
 //   result<outcome> decide(const order&, const place_order&, const given&);   // never reads a clock, never throws for a business "no"
 //   void evolve(order&, const ordered&);                                      // total: every recorded event can be folded
 //   bool archived(const order&);                                              // such a state is out of the collection; optional
 //
-// A decision that needs a synchronous partner returns the ask; the runtime performs it and decides again with the reply in
-// `given`, so the whole chain stays a pure function:
+// A decision that needs a reply from another context returns an ask. The runtime sends the ask, then calls decide() again with the reply in
+// `given`, so the decider stays pure:
 //
 //   if (!g.reply<payment_approved>()) return ask<approve_payment>(c).undone_by<void_payment>();
 //   return record_event<ordered>(c, create_time{g.now});
 //
-// A decision may ask several partners at the same time. It is made again when all have replied; if one refuses, the others' steps are
-// undone:
+// A decision may ask several partners concurrently. decide() runs again when all have replied. If one partner rejects its ask, the other
+// partners' steps are undone:
 //
 //   if (g.replies.empty()) return ask_each(c.seats, [](auto seat) { return ask(hold_seat{seat}).undone_by(release_seat{seat}); });
 //   for (const auto& held : g.replies_of<seat_held>()) total += held.price;
 //
-// Events, commands and replies are composed of what is written between the brackets (record.hpp), or given as they are: ask(command).
+// With a template argument, these functions compose the record from their arguments (record.hpp). Without one, they take a complete record:
+// ask(command).
 #pragma once
 
 #include <chrono>
@@ -48,7 +49,7 @@ struct reference_row {
   value state;
 };
 
-/// What a decision may look up. The answers do not change while it is made.
+/// The lookups available to a decision. Their results do not change during the decision.
 class lookups {
  public:
   virtual ~lookups() = default;
@@ -58,34 +59,34 @@ class lookups {
   virtual std::string random_token() = 0;
 };
 
-/// The circumstances of one decision: everything that is not in the state or the command.
+/// The inputs of a decision other than the state and the command.
 struct given {
   timestamp now;
-  timestamp local;       ///< the same in local time, for what is counted by day or month
+  timestamp local;       ///< `now` in local time, for totals by day or month
   std::uint64_t id = 0;  ///< the aggregate's number
   bool exists = false;   ///< has recorded at least one event and is not archived
   const system_settings* settings = nullptr;
-  std::span<const value> replies;  ///< what the partners asked so far answered, in the order of the asks
+  std::span<const value> replies;  ///< the partners' replies so far, in the order of the asks
   lookups* look_up = nullptr;
-  std::string_view currency{};  ///< of amounts, unless the data name one: the setting shop.currency. Empty: there is none
+  std::string_view currency{};  ///< the default currency (the setting shop.currency); empty if not set
 
-  /// Reference data: all aggregates with this state, by number. They have every change that was answered before this command came,
-  /// unless that answer named this shard as pending (ADR 105).
+  /// Returns all reference data aggregates of this type, ordered by number. They include every change that was acknowledged before this
+  /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105).
   template <record State>
   std::span<const reference_row> all() const {
     return look_up->rows_of(type_of<State>());
   }
-  /// Whether there is an aggregate with this state, of any context. Those that were answered before this command came are seen. With
-  /// several shards only all of them can say no, and the command fails while one is down. So it is for rare commands.
+  /// Whether an aggregate of this type exists, in any context. Sees every aggregate that was acknowledged before this command arrived. A
+  /// negative result needs all shards, so the command fails while one is down. Use it only for rare commands.
   template <record State>
   bool any() const {
     return look_up->has_any(type_of<State>());
   }
-  /// As `local`, in a time zone that the data name.
+  /// Like `local`, in the given time zone.
   timestamp local_in(const std::string& zone) const { return look_up->local_time(now, zone); }
-  /// 32 hexadecimal digits that nobody can guess, and that no restore gives again. Each call returns other digits, so record them.
+  /// Returns 32 unpredictable hexadecimal digits, which do not repeat after a restore. Each call returns a new token, so record it.
   std::string random_token() const { return look_up->random_token(); }
-  std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id`, as fields have it
+  std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
   /// The first reply of this type; null: there is none yet.
   template <record Event>
   const Event* reply() const noexcept {
@@ -101,7 +102,7 @@ struct given {
       if (const auto* found = r.as<Event>()) all.push_back(*found);
     return all;
   }
-  /// A declared setting. Throws std::out_of_range / std::bad_variant_access where the declaration lacks it: a bug.
+  /// Returns a declared setting. Throws std::out_of_range if it is not declared, or std::bad_variant_access if it has another type.
   template <class T>
   const T& setting(std::string_view name) const {
     const auto found = settings->find(name);
@@ -110,10 +111,10 @@ struct given {
   }
 };
 
-/// A synchronous question to the context that handles `command`.
+/// A synchronous request to the context that handles `command`.
 struct ask_request {
   value command;
-  value undo;                       ///< what takes a success back if the chain fails; sent to the same aggregate
+  value undo;                       ///< compensates the step if the chain fails; sent to the same aggregate
   std::optional<std::uint64_t> to;  ///< aggregate number; by default the asker's own, or the key that the callee declares
 };
 
@@ -141,15 +142,15 @@ value value_of(From&&... from) {
 }
 }  // namespace detail
 
-/// What a decision came to. Either it asks (then nothing is recorded yet), or it records, sets timers, makes calls and replies. Rules begin
-/// one with record_event(), nothing() or ask(); a combination that the runtime could not carry out does not compile.
+/// The result of a decision: either asks, or events, timers, calls and a reply. Create one with record_event(), nothing() or ask(). Invalid
+/// combinations do not compile.
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
-  std::vector<value> if_refused;  ///< events to record, all the same, when an ask fails (the caller still gets the failure)
+  std::vector<value> if_refused;  ///< events to record if an ask fails; the caller still gets the failure
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
-  value answer;  ///< what an asker gets; by default the first event
+  value answer;  ///< the reply to an ask; by default the first event
 
   /// Whether it sets or cancels a timer, or makes a call: these need a record, with or without an event.
   bool has_effects() const noexcept { return !timers.empty() || !calls.empty(); }
@@ -159,36 +160,36 @@ struct outcome {
     events.push_back(detail::value_of<Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
-  /// Also without an event: the aggregate then stays as it is, and the timer is set.
+  /// Sets a timer that sends the command to this aggregate. The decision need not record an event.
   template <record Command>
   outcome then_after(std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c))});
     return std::move(*this);
   }
-  /// The same for a timer with a name. It replaces this aggregate's timer with that name, whose command is then never handled.
+  /// Sets a named timer. It replaces this aggregate's timer with that name, whose command is then never handled.
   template <record Command>
   outcome then_after(std::string name, std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c)), std::move(name)});
     return std::move(*this);
   }
-  /// The command of this aggregate's timer with that name is never handled. There need not be such a timer.
+  /// Cancels this aggregate's timer with this name, if there is one. Its command is then never handled.
   outcome cancelling_timer(std::string name) && {
     timers.push_back({{}, {}, std::move(name)});
     return std::move(*this);
   }
-  /// Calls the external service that declares Call, once this decision is durable; also without an event. The aggregate goes on
-  /// meanwhile, and gets the result as a command. Its calls to one service are made one after the other. A call cannot be cancelled.
+  /// Calls the external service that declares Call, once this decision is durable. The decision need not record an event. The aggregate
+  /// keeps handling messages, and receives the result as a command. Its calls to one service are sequential, and cannot be cancelled.
   template <class Call = void, class... From>
   outcome then_call(From&&... from) && {
     return std::move(*this).template then_call_at<Call>({}, std::forward<From>(from)...);
   }
-  /// The same, where several services declare Call.
+  /// Like then_call(), for a Call that several services declare.
   template <class Call = void, class... From>
   outcome then_call_at(std::string service, From&&... from) && {
     calls.push_back({detail::value_of<Call>(std::forward<From>(from)...), std::move(service)});
     return std::move(*this);
   }
-  /// Comes last, so that there is one answer.
+  /// Sets the reply to an ask. It must come last in the expression, so a decision has only one reply.
   template <class Reply = void, class... From>
   result<outcome> answering(From&&... from) && {
     answer = detail::value_of<Reply>(std::forward<From>(from)...);
@@ -196,8 +197,8 @@ struct outcome {
   }
 };
 
-/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one undo and
-/// one receiver; the parameters say which of them it has already.
+/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one undo and one
+/// receiver; the template parameters track which of them are set.
 template <bool HasUndo = false, bool HasReceiver = false>
 class asking {
  public:
@@ -208,7 +209,7 @@ class asking {
     so_far_.asks.back().undo = detail::value_of<Command>(std::forward<From>(from)...);
     return asking<true, HasReceiver>(std::move(so_far_));
   }
-  /// Not for a partner that is found by a key.
+  /// Sets the receiver's number. Does not apply to a partner that is addressed by key.
   template <std::integral Number>
   requires(!HasReceiver) asking<HasUndo, true> at(Number id) && {
     so_far_.asks.back().to = static_cast<std::uint64_t>(id);
@@ -237,11 +238,11 @@ outcome record_event(From&&... from) {
   return outcome{}.also<Event>(std::forward<From>(from)...);
 }
 
-/// Nothing changes, and that is a success (a command that came twice). Steps that partners took for this decision are undone.
+/// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are undone.
 inline outcome nothing() { return {}; }
 
-/// Records that the aggregate has come to `next`, unless it is there already or does not exist: for messages and undos, which may come
-/// twice or too late. `changed` are the other facts that are not as in the state.
+/// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages and undos, which may
+/// arrive twice or late. The fields in `changed` override those of the state.
 template <record Event, class State, class Enum, class... Field>
 outcome record_once(const State& s, const given& g, status<Enum> next, const Field&... changed) {
   if (!g.exists || s.status == next.status) return nothing();
@@ -256,8 +257,8 @@ asking<> ask(From&&... from) {
   return asking<>(std::move(o));
 }
 
-/// Sends several asks at the same time; each takes a place in its partner's bulkhead. The first refusal refuses the command, and the steps
-/// that the other partners took are undone, in any order.
+/// Sends several asks concurrently; each uses a slot in its partner's bulkhead. The first rejection rejects the command, and the steps that
+/// the other partners took are undone, in any order.
 template <class First, class... More>
 asking<true, true> ask_all(First first, More... more) {
   outcome o;
@@ -276,13 +277,13 @@ asking<true, true> ask_each(const Range& items, MakeAsk make_ask) {
   return asking<true, true>(std::move(o));
 }
 
-/// Each field that the event has goes into the state; the others stay. Where an event means more than that, or has no field of the state,
-/// the aggregate has an evolve of its own for it.
+/// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares
+/// no field with the state.
 template <record State, record Event>
 requires(State::parts::template any_in<Event>) void evolve(State& s, const Event& e) { s = compose<State>(s, e); }
 
 namespace detail {
-/// Converts to what the event is made of, but not to the event itself: accepted by an evolve that takes only a part of the event.
+/// Converts to the event's parts, but not to the event itself. Detects an evolve overload that takes only a part.
 template <class Event>
 struct parts_of {
   template <class Part>
@@ -291,13 +292,13 @@ struct parts_of {
   operator const Part&() const;
 };
 }  // namespace detail
-/// An evolve of its own that takes what several events share would lose the fields that only one of them has.
+/// An overload that takes a part shared by several events would lose their other fields.
 template <class State, class Event>
 concept evolves_by_a_part = requires(State& s, const detail::parts_of<Event>& e) {
   evolve(s, e);
 };
 
-/// Whether the step was undone because its chain failed: then it is as if it had never been.
+/// Whether the step was undone because its chain failed. A voided step counts as if it had never happened.
 struct voided {
   bool voided = false;
   static field_list fields() { return {field<&voided::voided>("voided").hide()}; }

@@ -1,7 +1,6 @@
-// Money and other decimals: exact, to six places. Nothing between a caller's digits and the answer's goes through a binary fraction.
+// Exact decimal numbers with six decimal places. Parsing, arithmetic and formatting use no binary floating point.
 //
-// Pure; any thread. Limits: 64 bits before the point, six places behind it. A product beyond that throws: bound the fields that are
-// multiplied.
+// Pure and thread-safe. The integer part has 64 bits. Multiplication throws on overflow, so bound the fields that are multiplied.
 #pragma once
 
 #include <compare>
@@ -27,23 +26,22 @@ inline constexpr std::uint32_t millionths_end = 1'000'000;
 decimal operator*(decimal a, std::int64_t times);
 inline decimal operator-(decimal a) { return a * -1; }
 
-/// The nearest double: for chances and shares, never for money.
+/// The nearest double: for probabilities and ratios, never for money.
 inline double to_double(decimal d) { return static_cast<double>(d.whole) + static_cast<double>(d.millionths) / millionths_end; }
 
-/// Appends it with a point, so that a reader sees a decimal: "1000.0", "-2.5", "0.000001".
+/// Appends the number, always with a decimal point: "1000.0", "-2.5", "0.000001".
 void append_text(std::string& out, decimal d);
 
 enum class numeral : std::uint8_t { ok, malformed, out_of_range, too_fine };
 
-/// A number in JSON's spirit (a "+" and leading zeros may be there): exact, or why not. "1e3" is 1000, "-0" is 0.
-/// With more than six places it is too_fine, unless it is a six-place number to within a double's last bits: a client that computes
-/// with doubles sends 0.30000000000000004 for 0.3.
+/// Parses a JSON number exactly; a "+" and leading zeros are also accepted. "1e3" is 1000, "-0" is 0. More than six decimal places give
+/// too_fine, unless the excess is the rounding error of a double: clients may send 0.30000000000000004 for 0.3.
 numeral parse_decimal(std::string_view text, decimal& out);
-/// The same for whole numbers: "2.0" and "1e3" are, "2.5" is too_fine.
+/// Parses an integer: "2.0" and "1e3" are valid, "2.5" is too_fine.
 numeral parse_whole(std::string_view text, std::int64_t& out);
 
 inline namespace literals {
-/// 12.5_dec. Throws std::invalid_argument for what is none.
+/// 12.5_dec. Throws std::invalid_argument if the literal is not a valid decimal.
 decimal operator""_dec(const char* text);
 }  // namespace literals
 

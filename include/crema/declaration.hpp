@@ -1,5 +1,5 @@
-// A system as a declaration: contexts, who tells whom, what must agree, views and notifications. Everything that serves a system (actors,
-// HTTP, docs, the console) is made from this and knows no domain word of its own.
+// The declaration of a system: contexts, policies, books, views and notifications. The actors, the HTTP API, its documentation and the
+// console are derived from it, and contain no domain code.
 //
 // Built once at start (system_builder.hpp), checked by `check()`, immutable afterwards: any thread may read it.
 #pragma once
@@ -23,18 +23,18 @@
 
 namespace crema {
 
-/// Texts that people spell in several ways are stored in one, the canonical spelling: "+82 10-1234-5678" is "01012345678". The rules are
-/// pure and know neither numbering plans nor time zones, so config/ supplies that knowledge.
+/// Normalizes text that has several spellings to its canonical form: "+82 10-1234-5678" becomes "01012345678". config/ supplies the
+/// implementation, because the pure rules know neither numbering plans nor time zones.
 struct text_formats {
-  std::string country;  ///< of phone numbers without a country code: "KR". Empty: they stay as they are sent
-  /// The canonical spelling. The detail of a refusal goes on after "must ". Empty: every text stays as it is.
+  std::string country;  ///< for phone numbers without a country code: "KR". If empty, they are not normalized
+  /// Returns the canonical form. A rejection's detail completes a sentence after "must ". If not set, text is left unchanged.
   std::function<result<std::string>(text_format, std::string_view)> parse;
 
-  /// Nothing: the value is canonical already, or cannot be parsed.
+  /// Returns nullopt if the value is already canonical or cannot be parsed.
   std::optional<std::string> respelled(const field_spec& f, const scalar& s) const;
   /// Equal, or two spellings of one text.
   bool same(const field_spec& f, const scalar& a, const scalar& b) const;
-  /// The command with each text in its canonical spelling. Invalid, with the field, where one cannot be parsed.
+  /// Returns the command with all text in canonical form, or an `invalid` rejection that names the field.
   result<value> canonical(value command) const;
 };
 
@@ -44,7 +44,7 @@ struct event_meta {
   std::uint64_t offset = 0;  ///< its place in the node's event stream
   timestamp at;
 
-  std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< the id, as fields have it
+  std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
 };
 
 struct command_handler {
@@ -55,7 +55,7 @@ struct command_handler {
 struct event_handler {
   const record_type* type = nullptr;
   void (*evolve)(void* state, const void* event) = nullptr;
-  /// Of an event that tells a running total: the same event, had it followed this state. A restore that merges two aggregates needs it.
+  /// For an event with a running total: recomputes the event as if it followed this state. Used when a restore merges two aggregates.
   value (*restated)(const void* state, const void* event) = nullptr;
 };
 
@@ -65,23 +65,23 @@ struct finder_declaration {
   std::vector<std::size_t> fields;  ///< positions in the row's field list
   bool up_to = false;
   bool plain_array = false;  ///< answer a JSON array of rows with an id, oldest first, not HAL
-  /// Positions of the literals of the one field that can be looked for; empty: any. Rows with others are not in the index: what is open is
-  /// found at the price of what is open, however much has ended.
+  /// The positions of the searchable literals of the finder's only field; empty means all. Other rows are not indexed, so the cost of
+  /// finding open rows does not grow with the number of closed ones.
   std::vector<std::int64_t> among{};
-  /// Set: it has no index, and answers sums (stored.hpp) of what the finder at this position finds; without `fields`, of all rows …
+  /// If set, this finder has no index. It sums (stored.hpp) the rows of the finder at this position, or all rows if `fields` is empty.
   std::optional<std::size_t> sum_of{};
-  std::vector<std::size_t> group_by{};  ///< … one for each combination of these fields
+  std::vector<std::size_t> group_by{};  ///< one sum for each combination of these fields
 
-  /// Empty, or one for each of `fields`: the way on through records, as positions among their fields. It passes through lists.
+  /// Empty, or one path for each of `fields`: the field positions in nested records. A path passes through lists.
   std::vector<std::vector<std::size_t>> inner{};
 
   stored_id id{};         ///< of its index entries; set by system_declaration::identify()
   bool is_index = false;  ///< declared by index(): it serves filters and sorting, and has no path of its own
 
   bool finds(const scalar& first) const noexcept;
-  /// What argument `i` is compared with; its name is that of the query parameter. Of a list, it is the item.
+  /// The field that argument `i` is compared with, or the item if it is a list. The query parameter has its name.
   const field_spec& parameter(const record_type& row, std::size_t i) const noexcept;
-  /// The names on the way to it: "lines.productName".
+  /// The path of that field: "lines.productName".
   std::string path(const record_type& row, std::size_t i) const;
   /// The same with the stored keys of the fields.
   std::string stored_path(const record_type& row, std::size_t i) const;
@@ -98,18 +98,18 @@ struct verb_declaration {
   verb on = verb::create;
   std::string status;
   const record_type* command = nullptr;
-  std::string action{};                                  ///< of verb::action: the end of its path, "refund"
+  std::string action{};                                  ///< for verb::action: the last path segment, "refund"
   std::function<bool(const void* state)> is_possible{};  ///< of verb::action; empty: always
-  std::string member{};                                  ///< of verb::create: it is for bodies that have this member; empty: for all others
+  std::string member{};                                  ///< for verb::create: matches bodies with this member; empty matches all others
 };
 
-/// What a role may do to the rows of a collection. What no grant says, only a manager may. docs/access.md.
+/// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See docs/access.md.
 struct grant_declaration {
   std::string role;                ///< "barista"
-  std::optional<std::size_t> own;  ///< position of a field that has to be the person's own; absent: every row
-  std::vector<std::string> may;    ///< "read", and as name_of has it
+  std::optional<std::size_t> own;  ///< position of the field that must match the principal; absent: every row
+  std::vector<std::string> may;    ///< "read", or names from name_of()
 };
-/// "create", "replace", "change", "remove"; of a PATCH that brings a status, this status; of an action, its name.
+/// Returns "create", "replace", "change" or "remove"; the status for a PATCH that sets one; or an action's name.
 std::string_view name_of(const verb_declaration& v) noexcept;
 
 /// A collection as it is stored.
@@ -119,7 +119,7 @@ struct collection_id {
   friend auto operator<=>(const collection_id&, const collection_id&) = default;
 };
 
-/// A collection as HTTP shows it: of an aggregate or of a view.
+/// A collection of aggregates or view rows, as exposed over HTTP.
 struct resource_declaration {
   std::string collection;  ///< "orders"
   std::string singular;    ///< "order"
@@ -130,7 +130,7 @@ struct resource_declaration {
   collection_id id{};  ///< set by system_declaration::identify()
 };
 
-/// A command that the deciders of a context ask others for.
+/// A command that a context's deciders may send as an ask.
 struct ask_declaration {
   const record_type* command = nullptr;
   bool only_reads = false;  ///< the partner records nothing
@@ -144,7 +144,7 @@ struct context_declaration {
   std::vector<command_handler> commands;
   std::vector<event_handler> events;
   std::function<std::string(const value& command)> key_of;  ///< set: aggregates are found by this text, not by the sender's number
-  /// Of a command that makes an aggregate, or finds it by its key, and of its state: where it lives (placement.hpp). Nothing: anywhere.
+  /// Compute the home (placement.hpp) from a creating or keyed command, and from the state. nullopt allows any shard.
   std::function<std::optional<std::uint64_t>(const value& command)> home_of;
   std::vector<ask_declaration> asks;
   std::function<bool(const void* state)> archived;  ///< set: such a state is 404 and leaves the collection
@@ -152,28 +152,27 @@ struct context_declaration {
   bool is_reference_data = false;
   std::string stored_name;                                ///< the name under which it was first stored
   stored_id id{};                                         ///< of stored_name; set by system_declaration::identify()
-  bool is_removed = false;                                ///< it is only known so that the journal can be read
+  bool is_removed = false;                                ///< declared only so that the journal can be read
   std::optional<service_declaration> service;             ///< set: it stands for an external service, and has no aggregates
   std::function<bool(const void* state)> is_pending;      ///< set: a client can wait until this is false (Prefer: wait)
   std::function<bool(const system_settings&)> used_when;  ///< empty: always
 
-  /// By `used_when`; of an external service, by its own declaration.
+  /// Evaluates `used_when`, or the service's own condition for an external service.
   bool is_used(const system_settings& settings) const;
   const command_handler* handler_of(const record_type& command) const noexcept;
   const event_handler* evolver_of(const record_type& event) const noexcept;
-  /// nullptr: its deciders do not say that they ask for this.
+  /// Returns nullptr if the context does not declare this ask.
   const ask_declaration* ask_of(const record_type& command) const noexcept;
   /// The action that offers this command, if it is not possible in this state; else nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
-  /// Where the receiver of a command lives that is sent to this number; 0: to a new one, or to one that the command's key finds. Nothing:
-  /// a new one may live anywhere.
+  /// The shard of a command's receiver. `id` is 0 for a new or keyed aggregate. Returns nullopt if a new aggregate may be in any shard.
   std::optional<shard_id> shard_for(std::uint64_t id, const value& command, shard_id shards) const;
 };
 
 /// A command that a policy sends.
 struct told_command {
   value command;
-  std::optional<std::uint64_t> to{};  ///< nothing: to the sender's number, or by the receiver's key
+  std::optional<std::uint64_t> to{};  ///< nullopt: to the sender's number, or by the receiver's key
 };
 
 /// whenever<Event>().tell<Command>(…), or .tell_each<Command>(…)
@@ -185,7 +184,7 @@ struct policy_declaration {
   /// The receiver's number. Empty: the sender's number, or the receiver's key.
   std::function<std::uint64_t(const void* event, const void* command)> to;
 
-  /// What an event of type `event` causes, in order: none, one or several commands.
+  /// The commands that the recorded event causes, in order. There may be none.
   std::vector<told_command> commands_for(const void* recorded, const event_meta& meta) const;
 };
 
@@ -204,9 +203,9 @@ struct sweep_declaration {
 /// A message to a person. Delivered at least once, with a stable id.
 struct notification {
   static constexpr std::string_view type_name = "notification";
-  std::string to;  ///< whom: a phone number, "guest 10"
+  std::string to;  ///< the recipient: a phone number, "guest 10"
   std::string text;
-  // The same for programs, as far as it is known:
+  // Machine-readable details, where known:
   std::string about{};  ///< "order"
   std::int64_t number = 0;
   std::string status{};
@@ -225,11 +224,11 @@ struct notification {
 
 struct notification_declaration {
   const record_type* event = nullptr;
-  std::uint16_t context = 0;  ///< whose stop makes it wait
+  std::uint16_t context = 0;  ///< delivery pauses while this context is stopped
   std::function<std::optional<notification>(const void* event, const event_meta&)> make;
 };
 
-/// The rows of one view while it takes in one event. Row ids are positive.
+/// The rows of one view while an event is applied. Row ids are positive.
 class row_store {
  public:
   virtual ~row_store() = default;
@@ -237,7 +236,7 @@ class row_store {
   virtual void put(std::uint64_t id, value row) = 0;
   virtual void erase(std::uint64_t id) = 0;
   virtual std::uint64_t next_id() = 0;  ///< 1, 2, 3 …
-  /// The row with the highest number that the finder would answer; empty if there is none.
+  /// The row with the highest number that the finder matches; empty if there is none.
   virtual value last(std::string_view finder, const std::vector<scalar>& arguments) = 0;
 };
 
@@ -248,7 +247,7 @@ class rows {
   explicit rows(row_store& store) : store_(&store) {}
   std::optional<Row> get(std::integral auto id) const { return row_in(store_->get(number(id))); }
   void put(std::integral auto id, Row row) { store_->put(number(id), value::of(std::move(row))); }
-  /// A number that no row has had.
+  /// Allocates a row number that was never used.
   std::int64_t next_id() { return static_cast<std::int64_t>(store_->next_id()); }
   void append(Row row) { put(next_id(), std::move(row)); }
   void erase(std::integral auto id) { store_->erase(number(id)); }
@@ -286,7 +285,7 @@ struct projection_declaration {
 struct view_declaration {
   std::string name;           ///< "mypage"; unique in the system
   std::uint16_t index = 0;    ///< position in the system; never stored
-  std::uint16_t context = 0;  ///< whose projector builds it
+  std::uint16_t context = 0;  ///< the context whose projector builds the view
   resource_declaration resource;
   std::vector<projection_declaration> projections;
   std::uint32_t version = 1;              ///< of the projections' logic: see view_builder::version
@@ -305,26 +304,26 @@ struct setting_declaration {
 
 enum class book_side : std::uint8_t { left, right };
 
-/// What one type of event does to one side.
+/// The effect of one event type on one side of a book.
 struct book_entry {
   const record_type* event = nullptr;
   book_side side = book_side::left;
-  std::function<std::int64_t(const void* event)> amount{};   ///< below zero: taken away
+  std::function<std::int64_t(const void* event)> amount{};   ///< a negative amount is subtracted
   std::function<std::uint64_t(const void* event)> number{};  ///< empty: that of the aggregate which recorded the event
 };
 
-/// What must agree in a system, in double entry. Events add amounts to its left and to its right side, or take them away, under the number
-/// of an aggregate. Where every saga has ended, both sides are equal for each number. Every event counts as it is recorded, also that of a
-/// step which is undone later: what undoes it takes the amount away again.
+/// A double-entry consistency check. Events add amounts to, or subtract them from, the left or right side, under an aggregate's number.
+/// Once all sagas have ended, both sides are equal for each number. Every event counts when it is recorded. If its step is undone later,
+/// the compensating event reverses the amount.
 struct book_declaration {
   std::string name;             ///< "payments"; unique in the system
-  std::string says;             ///< what must hold, in one sentence
-  std::string left{}, right{};  ///< what is on each side: "orders"
-  std::uint16_t context = 0;    ///< whose numbers it goes by: that which records the events of the left side
+  std::string says;             ///< the invariant, in one sentence
+  std::string left{}, right{};  ///< the labels of the sides: "orders"
+  std::uint16_t context = 0;    ///< records the left side's events; the book uses its aggregate numbers
   std::vector<book_entry> entries{};
 };
 
-/// The reference aggregate that names the shop's currency and time zone. What it leaves out is as the settings say.
+/// The reference aggregate that names the shop's currency and time zone. Missing values fall back to the settings.
 struct locale_declaration {
   std::uint16_t context = 0;
   std::size_t currency = 0, time_zone = 0;  ///< positions in the state's field list
@@ -342,7 +341,7 @@ class system_declaration {
   std::vector<setting_declaration> settings;
   std::vector<book_declaration> books;
   std::optional<locale_declaration> locale;
-  std::vector<std::pair<std::string, bool>> event_marks;  ///< members that every object of the event feed carries besides
+  std::vector<std::pair<std::string, bool>> event_marks;  ///< extra members of every object in the event feed
   text_formats formats;                                   ///< set by the command that serves or restores the system
 
   std::vector<std::shared_ptr<const record_type>> removed_types;  ///< stand-ins without fields, so that the journal can be read
@@ -351,7 +350,7 @@ class system_declaration {
   void identify();
 
   const context_declaration* find_context(std::string_view context_name) const noexcept;
-  /// Throws std::logic_error where there is none: a mistake in the declaration.
+  /// Throws std::logic_error if there is no such context.
   const context_declaration& context_named(std::string_view context_name) const;
   /// The context that handles the command, or nullptr.
   const context_declaration* receiver_of(const record_type& command) const noexcept;
@@ -359,17 +358,17 @@ class system_declaration {
   const context_declaration* recorder_of(const record_type& event) const noexcept;
   /// The external service that a decision calls. Throws std::logic_error where none declares the call, or several do and it names none.
   const context_declaration& service_for(const call_request& request) const;
-  /// The first sweep that brings this to that context, or nullptr.
+  /// The first sweep that sends this command to this context, or nullptr.
   const sweep_declaration* sweep_of(const context_declaration& receiver, const record_type& command) const noexcept;
   /// Commands, events, states, rows, calls and removed types by their stored names, and the ids of the contexts.
   type_catalog catalog() const;
   /// Every record type that can reach the disk, each once.
   std::vector<const record_type*> all_types() const;
-  /// Throws std::logic_error naming the mistake: a command nobody handles, an event nobody can fold, two contexts of one name …
+  /// Throws std::logic_error if the declaration is invalid, for example an unhandled command or event, or a duplicate context name.
   void check() const;
-  /// A policy or a schedule may lead from one shard to an aggregate of this context in another.
+  /// Whether a policy or a schedule may send this context a message from another shard.
   bool may_be_told_from_afar(const context_declaration& receiver) const noexcept;
-  /// Why the system cannot live in several shards, with the line that would mend it. Empty: it can.
+  /// Returns why the system cannot be sharded, with the line that fixes it, or "" if it can.
   std::string why_not_in_shards() const;
 };
 

@@ -12,7 +12,8 @@
 
 namespace crema {
 
-/// A value with a history: one_of("Ordered", literal("Paid").stored_as("Payed"), literal("Canceled").replaces("Expired")).
+/// A value that was renamed or replaces others: one_of("Ordered", literal("Paid").stored_as("Payed"),
+/// literal("Canceled").replaces("Expired")).
 struct literal {
   constexpr explicit literal(std::string_view t) : text(t), stored_name(t) {}
 
@@ -28,7 +29,8 @@ struct literal {
     changed.replaced.at(changed.replaced_count++) = removed_text;
     return changed;
   }
-  /// The value was the first one, and so the default of members that name no other. As field_spec::formerly_defaulted_to for each of them.
+  /// The value used to be first, and therefore the implicit default. Acts as field_spec::formerly_defaulted_to on members with that
+  /// default.
   constexpr literal was_default() const {
     auto changed = *this;
     changed.is_former_default = true;

@@ -5,8 +5,8 @@
 //     static field_list fields() { return {field<&price::price>("price").must().at_least(0)}; }  // the limit applies to the amount
 //   };
 //
-// Arithmetic never mixes currencies and never overflows. Use add() and multiply() on what a caller sent: they return a rejection.
-// The operators throw, which is right only where a mismatch is a bug. Pure; any thread.
+// Arithmetic never mixes currencies and never overflows. Use add() and multiply() on client input: they return a rejection. The operators
+// throw, which is right only where a mismatch is a bug. Pure and thread-safe.
 #pragma once
 
 #include <compare>
@@ -33,7 +33,7 @@ struct money {
 
 /// Whether it is the ISO 4217 code of a current currency, in capitals. Funds, metals and "XXX" are not.
 bool is_currency_code(std::string_view code) noexcept;
-/// How many digits a currency has behind the point: 2 for EUR, 0 for KRW, 3 for KWD.
+/// The number of decimal places: 2 for EUR, 0 for KRW, 3 for KWD.
 int minor_digits(std::string_view currency) noexcept;
 /// "12.50 EUR", "-1250 KRW".
 std::string to_text(const money& m);
@@ -43,7 +43,7 @@ result<money> add(const money& a, const money& b);
 result<money> subtract(const money& a, const money& b);
 result<money> multiply(const money& a, std::int64_t times);
 
-/// The same. They throw std::domain_error in place of a rejection.
+/// The operators throw std::domain_error instead of returning a rejection.
 money operator+(const money& a, const money& b);
 money operator-(const money& a, const money& b);
 money operator-(const money& a);

@@ -32,20 +32,19 @@ namespace crema::payments {
 /// "{number}" in it stands for the checkout's number.
 void declare(system_builder& s, std::string return_path);
 
-/// Whether the setting payment.provider names one. Without one, open_checkout is refused.
+/// Whether the setting payment.provider names a provider. Without one, open_checkout is refused.
 bool has_provider(const given& g);
 
-/// Ask it, with void_checkout as its undo. The reply is checkout_requested. It is refused as invalid if the provider does not take the
-/// amount or its currency, and as overloaded while the provider's circuit is open or its calls are paused.
+/// Send it as an ask, with void_checkout as its undo. The reply is checkout_requested. It is refused as invalid if the provider does not
+/// accept the amount or its currency, and as overloaded while the provider's circuit is open or its calls are paused.
 struct open_checkout : command<"open_checkout", price, description> {};
 struct void_checkout : command<"void_checkout"> {};
-/// Closes a checkout that is not paid, and refunds what is left of one that is. Also tell it for a payment that the system cannot accept.
-/// It is never refused.
+/// Closes an unpaid checkout, or refunds the remainder of a paid one. Also send it for a payment that the system cannot accept. It is never
+/// rejected.
 struct cancel_checkout : command<"cancel_checkout"> {};
-/// Refused if nothing is paid, or if the amount is more than is left.
+/// Rejected if the checkout is unpaid, or if the amount exceeds the remainder.
 struct refund_checkout : command<"refund_checkout", refund_amount> {};
-/// For policies: refunds as much as is missing for this total, up to the price. Refunds that were made in other ways count. It is never
-/// refused.
+/// For policies: raises the refunded total to this amount, at most the price. The total includes all other refunds. It is never rejected.
 struct refund_checkout_up_to : command<"refund_checkout_up_to", refund_due> {};
 
 /// Asks open_checkout with its undo. `field` names the amount in a refusal: the field of the system's own request.
@@ -54,26 +53,26 @@ result<outcome> ask_for_payment(const given& g, money amount, std::string what_i
 struct checkout_requested : event<"CheckoutRequested", provider, reference, price, description, expires_at> {};
 /// Send the customer to the page. It is recorded again, with another page, after a decline that ended the provider's session.
 struct checkout_opened : event<"CheckoutOpened", session_id, page_url, expires_at> {};
-/// The provider has taken the price, in time.
+/// The provider collected the payment before the checkout closed.
 struct checkout_paid : event<"CheckoutPaid", payment_id, price, session_id> {};
 /// It ended unpaid: Expired, Canceled or Failed. A payment that still arrives is refunded.
 struct checkout_closed : event<"CheckoutClosed", status<checkout_status>, reason> {};
 
-/// The provider has taken the price after checkout_closed. The checkout refunds it.
+/// The provider collected the payment after checkout_closed. The checkout refunds it.
 struct checkout_paid_late : event<"CheckoutPaidLate", payment_id, price, session_id> {};
 
-/// cancel_checkout has met a checkout that recorded checkout_paid. It is recorded once, also if nothing is left to refund.
+/// cancel_checkout arrived after checkout_paid. It is recorded once, even if nothing is left to refund.
 struct payment_revoked : event<"PaymentRevoked", price> {};
 
 /// The refund's call is recorded. A retry of a failed refund is a new refund.
 struct refund_requested : event<"RefundRequested", refund, refund_due> {};
-/// Also of a refund that was made at the provider.
+/// Also recorded for a refund that was made directly at the provider.
 struct refund_succeeded : event<"RefundSucceeded", refund> {};
 /// It may follow refund_succeeded, by up to 30 days. The amount stays due until a manager retries or waives it.
 struct refund_failed : event<"RefundFailed", refund, reason> {};
-/// A manager has declared that the shop has returned in another way what failed refunds left due.
+/// A manager confirmed that the amount due from failed refunds was repaid in another way.
 struct refund_waived : event<"RefundWaived"> {};
-/// All that is due has been returned, and that is less than the price.
+/// The amount due has been refunded, and is less than the price.
 struct checkout_partly_refunded : event<"CheckoutPartlyRefunded", refund_due> {};
 /// The whole price has been returned. If one of the refunds fails later and is retried, this is recorded again.
 struct checkout_refunded : event<"CheckoutRefunded", price> {};

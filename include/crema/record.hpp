@@ -51,7 +51,7 @@ namespace crema {
 
 enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, date, literal, record, list };
 
-/// What a text stands for, where only a library can tell whether it is right (text_formats in declaration.hpp).
+/// Text formats whose validation needs a library (text_formats in declaration.hpp).
 enum class text_format : std::uint8_t { any, phone_number, time_zone, currency };
 
 struct field_spec;
@@ -67,12 +67,12 @@ struct nested {
   const field_spec& field_at(std::size_t i) const noexcept;
   const void* holder_at(std::size_t i) const noexcept;
 };
-/// By their parts, in order.
+/// Compares the parts lexicographically.
 std::strong_ordering operator<=>(const nested& a, const nested& b);
 bool operator==(const nested& a, const nested& b);
 
-/// One field's value while it is on its way between a struct and the outside. A string_view lives as long as its source.
-/// integer, time (ms), date (yyyymmdd) and literal (index) travel as int64.
+/// A field's value, type-erased for encoding and decoding. A string_view lives as long as its source. integer, time (ms), date (yyyymmdd)
+/// and literal (index) are held as int64.
 using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>;
 
 namespace detail {
@@ -93,7 +93,7 @@ struct stored_literal {
 struct former_type;
 
 struct field_spec {
-  // What a codec reads comes first, so that it shares a cache line.
+  // The members that codecs read come first, so that they share a cache line.
   std::string_view name;
   std::size_t offset = 0;  ///< of the member in the object, in bytes
   scalar (*read)(const field_spec&, const void* member) = nullptr;
@@ -106,10 +106,10 @@ struct field_spec {
   text_format format = text_format::any;
   bool nullable = false;   ///< null is a value (std::optional member)
   bool required = false;   ///< must be sent by the caller
-  bool hidden = false;     ///< kept, never answered
-  bool omittable = false;  ///< of a partial update: left out means unchanged, so null is refused
-  bool sparse = false;     ///< left out of answers while it is null
-  bool personal = false;   ///< goes when its person is forgotten (crema restore --forget)
+  bool hidden = false;     ///< stored, but omitted from responses
+  bool omittable = false;  ///< in a partial update: absent means unchanged, so null is rejected
+  bool sparse = false;     ///< omitted from responses while null
+  bool personal = false;   ///< personal data, erased by crema restore --forget
   bool is_money = false;   ///< a record of the parts "amount" and "currency" (money.hpp)
   bool is_amount = false;  ///< an integer in minor units of the shop's currency
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
@@ -120,10 +120,10 @@ struct field_spec {
   std::vector<std::string_view> aliases;   ///< other names accepted as input
   std::string_view meaning;                ///< one sentence for people, shown in schemas
 
-  std::optional<std::string> (*keep)(std::string_view sent) = nullptr;  ///< what is kept of a text that a caller sent; nothing: refused
-  std::string_view keep_rule;                                           ///< then the sentence goes on: "must " + this
-  std::string_view keep_form;                                           ///< texts that are kept, as a regular expression of JSON Schema
-  std::string_view example;                                             ///< as JSON text: shown in schemas, and a good body is made of them
+  std::optional<std::string> (*keep)(std::string_view sent) = nullptr;  ///< sanitizes input text; nullopt rejects it
+  std::string_view keep_rule;                                           ///< the rejection's message is "must " + this
+  std::string_view keep_form;                                           ///< the accepted input, as a JSON Schema pattern
+  std::string_view example;                                             ///< JSON text for schemas and example request bodies
 
   /// record: its fields. list: one, which describes each item; it has the list's name, and its object is the item itself.
   std::vector<field_spec> parts;
@@ -140,7 +140,7 @@ struct field_spec {
   bool has_former_default = false;                  ///< stored_default may differ from the member's default
   bool has_declared_default = false;                ///< by formerly_defaulted_to() or upcast_from()
   bool is_removed = false;                          ///< made by removed_field(); record_type::fields and `parts` have none of these
-  std::shared_ptr<const void> default_owner;        ///< of what stored_default refers to
+  std::shared_ptr<const void> default_owner;        ///< owns the data that stored_default refers to
 
   /// "price", or "price#2" for the second type that the field has had.
   std::string stored_key() const;
@@ -180,7 +180,7 @@ struct field_spec {
   field_spec&& omitted_if_null() && { return with(sparse, true); }
   field_spec&& such_as(std::string_view json_text) && { return with(example, json_text); }
   field_spec&& means(std::string_view text) && { return with(meaning, text); }
-  /// For what must not get in as it was sent: a card number is cut to what may be seen before anything else has it.
+  /// Sanitizes input that must not be stored as sent. For example, a card number is masked before any other code sees it.
   field_spec&& kept_as(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
     return with(limited().keep, f).with(limited().keep_rule, rule).with(limited().keep_form, form);
   }
@@ -189,7 +189,7 @@ struct field_spec {
     return std::move(*this);
   }
 
-  // Changes of a field that has data. A node that needs one of these refuses to start, and prints it. Keep it from then on.
+  // Schema changes of a field with stored data. If one is needed, the node refuses to start and prints it. Keep it permanently.
 
   /// The field was renamed. `first_name` is the name under which it was first stored. Callers see the new name only; see alias().
   field_spec&& stored_as(std::string_view first_name) &&;
@@ -219,7 +219,7 @@ struct field_spec {
 
 /// A type that a field had (field_spec::upcast_from).
 struct former_type {
-  field_spec field;  ///< of an object that is the old value itself
+  field_spec field;  ///< describes the old value as a standalone object
   std::function<std::shared_ptr<void>()> make;
   /// Returns the converted value, and what owns it.
   std::function<std::pair<scalar, std::shared_ptr<const void>>(const void* old)> convert;
@@ -258,11 +258,11 @@ inline constexpr vector_traits traits_of_vector{
     [](const void* list, std::size_t i) -> const void* { return static_cast<const List*>(list)->data() + i; },
     [](void* list) -> void* { return &static_cast<List*>(list)->emplace_back(); }};
 
-/// Calls `fields`. Throws std::logic_error where that leads to a call of `fields` again.
+/// Calls `fields`. Throws std::logic_error if the call is recursive.
 field_list fields_of_nested(field_list (*fields)(), std::string_view name);
 void copy_nested(const field_spec& f, void* member, const nested& from);
 
-/// Takes what removed_field() made out of the list, and returns those keys.
+/// Removes the removed_field() entries from the list, and returns their keys.
 std::vector<std::string_view> take_removed(field_list& fields);
 void describe_literals(field_spec& spec, std::span<const literal> declared);
 /// Sets the stored default from `member`, which has the member's default and belongs to `owner`.
@@ -291,7 +291,7 @@ void describe_type(field_spec& spec) {
     spec.kind = field_kind::boolean;
   } else if constexpr (std::is_enum_v<T>) {
     describe_literals(spec, literals_of<T>.declared);
-  } else if constexpr (std::is_integral_v<T>) {  // what the member cannot hold is out of range, not cut off
+  } else if constexpr (std::is_integral_v<T>) {  // reject values that the member cannot hold, instead of truncating them
     spec.kind = field_kind::integer;
     spec.min = spec.member_min = static_cast<std::int64_t>(std::numeric_limits<T>::lowest());
     if constexpr (std::is_signed_v<T> || sizeof(T) < sizeof(std::int64_t)) spec.max = spec.member_max = std::numeric_limits<T>::max();
@@ -375,7 +375,7 @@ field_spec describe(std::string_view name) {
   return spec;
 }
 
-/// How far a part lies behind the beginning of its object. (offsetof knows no base classes.)
+/// The byte offset of a part in its object. offsetof does not support base classes.
 inline std::size_t offset_in(const void* object, const void* part) noexcept {
   return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
 }
@@ -441,7 +441,7 @@ field_spec field(std::string_view name) {
   return detail::describe_member(name, Member);
 }
 
-/// What a struct must offer to be a command, event, state or row. One that was renamed also has its first name:
+/// The requirements for a command, event, state or row. A renamed type also declares its original name:
 ///   static constexpr std::string_view stored_as = "Ordered";
 template <class T>
 concept record = requires {
@@ -449,7 +449,7 @@ concept record = requires {
   { T::fields() } -> std::same_as<field_list>;
 };
 
-/// All that is compiled for each type. A shared pointer of its own would be a hundred functions more.
+/// The only code instantiated per record type. A typed shared_ptr would add about a hundred functions for each.
 struct record_traits {
   std::string_view name;
   std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
@@ -467,13 +467,13 @@ struct record_type : record_traits {
 
   field_list fields;
   std::vector<std::string_view> removed_keys;  ///< of the fields that it no longer has
-  std::shared_ptr<const void> defaults;        ///< what make() gives
+  std::shared_ptr<const void> defaults;        ///< the prototype for make()
   bool is_flat;                                ///< no field is a record or a list
   bool has_former_default = false;             ///< of any field
 
-  /// With each field at its stored default: a state before its first event.
+  /// Creates a record with the stored defaults: a state before its first event.
   std::shared_ptr<void> make() const { return copy(has_former_default ? defaults.get() : nullptr); }
-  /// With each member at its present default: a request without fields.
+  /// Creates a record with the members' current defaults: a request without fields.
   std::shared_ptr<void> make_request() const { return copy(nullptr); }
   std::shared_ptr<void> copy(const void* original) const { return own(create(original)); }
   /// `object` is of this type, and comes from `new`.
@@ -508,7 +508,7 @@ class value {
     return {type, type.own(new T(std::move(object)))};
   }
 
-  /// With each field at its default. It lives as long as its type, so no thread counts references to it.
+  /// A record with default values. It lives as long as its type, so it needs no reference counting.
   static value defaults_of(const record_type& type) { return {type, {std::shared_ptr<void>(), type.defaults.get()}}; }
 
   explicit operator bool() const noexcept { return data_ != nullptr; }
@@ -521,7 +521,7 @@ class value {
     return type_ == &type_of<T>() ? static_cast<const T*>(data_.get()) : nullptr;
   }
 
-  /// A copy in which one of its fields is another.
+  /// Returns a copy with one field replaced.
   value with(const field_spec& f, const scalar& s) const {
     auto changed = type_->copy(data());
     f.set(changed.get(), s);
@@ -533,18 +533,18 @@ class value {
   std::shared_ptr<const void> data_;
 };
 
-/// Translates between what is stored and a declaration (system_declaration::catalog).
+/// Translates between stored names and ids and a declaration (system_declaration::catalog).
 struct type_catalog {
   std::unordered_map<std::string_view, const record_type*> by_stored_name;
   std::vector<stored_id> contexts{};  ///< by index
 };
 
-/// Fields of an aggregate as a caller has read them and sends them back, though the command cannot change them. They have to be so still.
+/// Read-only fields that a client sent back with a command. They must still match the aggregate's state.
 struct as_read {
   value row;                        ///< of the aggregate's type; empty where there are none
   std::vector<std::size_t> fields;  ///< their positions
 };
-/// The first field that `present`, of the same type, has otherwise, hidden parts aside; nullptr where there is none.
+/// The first field that differs in `present`, which has the same type, or nullptr. Hidden parts are ignored.
 const field_spec* changed_since(const as_read& sent, const void* present);
 
 namespace detail {
@@ -584,7 +584,7 @@ constexpr bool has_part() {
 
 }  // namespace detail
 
-/// Several fields as one: what an aggregate's state and its events share. A part is a field, or facts in their turn.
+/// A group of fields, typically shared by an aggregate's state and its events. Each part is a field or another group.
 template <class... Part>
 struct facts : Part... {
   using parts = facts;
@@ -602,7 +602,7 @@ struct facts : Part... {
   }
 };
 
-/// The same field, kept but never answered.
+/// The same field, stored but omitted from responses.
 template <class Field>
 struct hidden : Field {
   using parts = hidden;
@@ -634,7 +634,7 @@ struct or_default : Field {
   static constexpr bool any_in = detail::has_part<Field, From>();
 };
 
-/// A text as an argument of a template.
+/// A string usable as a template argument.
 template <std::size_t Size>
 struct fixed_string {
   char text[Size]{};
@@ -658,7 +658,7 @@ struct named : facts<Part...> {
   static constexpr std::string_view type_name{Name.text, sizeof Name.text - 1};
 };
 
-// What a record is to its system; to C++ they are all the same.
+// These aliases document a record's role. They all name the same template.
 template <fixed_string Name, class... Part>
 using event = named<Name, Part...>;
 template <fixed_string Name, class... Part>
@@ -670,13 +670,13 @@ using row = named<Name, Part...>;
 template <fixed_string Name, class... Part>
 using call = named<Name, Part...>;
 
-/// A record made of others: each field comes from the last of them that has it. One that nobody has does not compile.
+/// Builds a record from others. Each field comes from the last source that has it. A missing field is a compile error.
 template <record Record, class... From>
 Record compose(const From&... from) {
   return {Record::parts::of(from...)};
 }
 
-/// How far an aggregate has come.
+/// The status field of an aggregate.
 template <class Enum>
 struct status {
   Enum status{};

@@ -1,4 +1,4 @@
-// A value or the reason why not. Rejections are values: business rules never throw.
+// A value or a rejection. Rejections are values: business rules never throw.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +21,8 @@ enum class rejection_kind : std::uint8_t {
   stopped,          ///< 503 the context is stopped
   timed_out,        ///< 504 a partner did not answer in time
   failed,           ///< 500 a partner or a handler failed
-  outcome_unknown,  ///< 503 it may have been carried out, or not; another attempt may tell
-  internal,         ///< 500 the same, and it takes an operator to tell
+  outcome_unknown,  ///< 503 the command may have been executed; a retry may resolve this
+  internal,         ///< 500 likewise, but only an operator can resolve it
   building,         ///< 503 the view or finder that is read is still being built
 };
 
@@ -78,7 +78,7 @@ class [[nodiscard]] result {
   const rejection& why() const { return why_.value(); }
 
  private:
-  // One of the two. A variant takes several times as long to compile.
+  // Exactly one is set. std::variant takes several times as long to compile.
   std::optional<T> value_;
   std::optional<rejection> why_;
 };

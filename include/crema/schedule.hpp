@@ -15,18 +15,18 @@
 
 namespace crema {
 
-/// What the command of a schedule is made of.
+/// The input from which a schedule builds its command.
 struct due_time {
   timestamp at;     ///< when it was due, which may be long before it is sent. After a restore: now
   timestamp local;  ///< the same in the schedule's time zone, for day_of()
-  /// The last due time that was not skipped, or else when the schedule began. After a restore: the time up to which the data reach.
+  /// The last due time that was not skipped, or else when the schedule began. After a restore: the time to which the data was restored.
   timestamp since;
   bool is_after_restore = false;
   const system_settings* settings = nullptr;
 };
 
 struct schedule_declaration {
-  std::string name;  ///< unique in the system, and stored: a schedule with a new name begins anew
+  std::string name;  ///< unique in the system, and stored: a schedule with a new name starts over
   const record_type* command = nullptr;
   std::function<value(const due_time&)> make{};  ///< an empty value: nothing is sent
   bool has_calendar = true;                      ///< false: it has no settings, and fires only after a restore
@@ -38,7 +38,7 @@ struct schedule_declaration {
   std::string time_zone_setting() const { return name + ".timeZone"; }
 };
 
-/// What may follow system_builder::schedule() or after_restore(), in the same expression.
+/// Options to chain to system_builder::schedule() or after_restore().
 class schedule_builder {
  public:
   explicit schedule_builder(schedule_declaration& schedule) : schedule_(&schedule) {}
@@ -49,8 +49,8 @@ class schedule_builder {
     schedule_->to = number;
     return *this;
   }
-  /// Of the due times that were missed, because no node ran or the clock jumped, the latest `most` are sent, oldest first. The default
-  /// is 1, and the limit 1,000. A due time is missed when it is more than a minute ago.
+  /// If due times were missed because no node ran or the clock jumped, the latest `most` are sent, oldest first. The default is 1, and the
+  /// limit 1,000. A due time is missed when it is more than a minute ago.
   schedule_builder& catches_up(std::uint32_t most) {
     schedule_->catches_up = most;
     return *this;

@@ -1,5 +1,5 @@
-// Who sent a command, for rules that do not take a customer's word. A command that has this part gets it from the HTTP API, never from
-// the request's body. It is a field of the command, so it stays with a command that is forwarded or replayed.
+// The roles of a command's sender, for rules that must not trust a customer's input. A command that has this part gets it from the HTTP
+// API, never from the request's body. It is a field of the command, so it stays with a command that is forwarded or replayed.
 #pragma once
 
 #include <string>
@@ -12,10 +12,10 @@ namespace crema {
 struct sender {
   static constexpr std::string_view field_name = "senderRoles";
 
-  std::string sender_roles{};  ///< those whose grants allow this command, each in brackets: "[guest][host]"
+  std::string sender_roles{};  ///< the roles whose grants allow this command, each in brackets: "[guest][host]"
 
   static std::string listed(std::string_view role) { return "[" + std::string(role) + "]"; }
-  /// A manager, or anybody where the node asks for no token.
+  /// True for a manager, and for every request if the node requires no token.
   bool is_trusted() const noexcept { return sender_roles.empty(); }
   bool acts_as(std::string_view role) const { return sender_roles.find(listed(role)) != std::string::npos; }
 

@@ -1,4 +1,4 @@
-// Makes a program of one or more systems.
+// The entry point of a program that serves one or more systems.
 //
 //   int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "tickets", .systems = {tickets::declaration}}); }
 //
@@ -17,7 +17,7 @@
 
 namespace crema {
 
-/// A function that returns what a system_builder has built. It is called several times, and returns the same each time.
+/// Returns a system's declaration. It is called several times, and must return the same result each time.
 using declare_system = system_declaration (*)();
 
 /// A command that a program has in addition to the built-in ones: `crema new DIRECTORY`.

@@ -7,7 +7,7 @@
 
 namespace crema {
 
-/// 14 bits. A declaration in which two names of one scope have the same id is refused.
+/// 14 bits. A declaration in which two names in one namespace have the same id is refused.
 enum class stored_id : std::uint16_t {};
 inline constexpr std::uint16_t stored_id_count = 1U << 14U;
 

@@ -1,6 +1,6 @@
-// The vocabulary in which a system is written. It erases the types of the rules, and gives a system_declaration.
+// The builder API for declaring a system. It type-erases the rules and produces a system_declaration.
 //
-// Start here: behaviors/cafeteria/cafeteria.cpp, which reads like the sticky notes of an event storming.
+// Start with the example in behaviors/cafeteria/cafeteria.cpp.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@
 namespace crema {
 
 namespace detail {
-std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports one that is not there
+std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports a missing field
 template <record Row, class T, class Facts>
 requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
   const Row probe{};
@@ -31,7 +31,7 @@ requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member)
 finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by);
 finder_declaration index_on(const resource_declaration& r, std::vector<std::size_t> fields);
 
-/// The record that a member is, or has as its items.
+/// The record type of a member, or of its items.
 template <class T>
 struct record_in : std::type_identity<T> {};
 template <class T>
@@ -119,7 +119,7 @@ class resource_builder {
   Self& finder_up_to(std::string finder_name, Member member) {
     return add({std::move(finder_name), {detail::position_of<Row>(member)}, true, false});
   }
-  /// Equality on a status that is one of these: "the open ones".
+  /// Equality on a status, restricted to these values, such as the open ones.
   template <class Member>
   Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
     finder_declaration f{std::move(finder_name), {detail::position_of<Row>(member)}};
@@ -127,7 +127,7 @@ class resource_builder {
     for (const auto literal : literals) f.among.push_back(std::ranges::find(all, literal) - all.begin());  // check() reports an unknown one
     return add(std::move(f));
   }
-  /// Lists of any length can be sorted by the last member, and filtered by a range of it, where the members before it are given.
+  /// Declares an index. With equality filters on the leading members, lists of any length can be sorted and range-filtered by the last.
   template <class... Member>
   requires(sizeof...(Member) > 0) Self& index(Member... members) {
     return add(detail::index_on(builder().resource(), {detail::position_of<Row>(members)...}));
@@ -143,9 +143,9 @@ class resource_builder {
   Self& sum_all(std::string sum_name, Member... group_by) {
     return sum(std::move(sum_name), {}, group_by...);
   }
-  /// A person with this role may do this to every row.
+  /// Grants the role these operations on every row.
   Self& lets(std::string role, std::vector<std::string> may) { return grant({std::move(role), std::nullopt, std::move(may)}); }
-  /// … to rows whose member is the person's own.
+  /// Grants the role these operations on rows whose member `own` matches the principal.
   template <class Member>
   Self& lets_own(std::string role, Member own, std::vector<std::string> may) {
     return grant({std::move(role), detail::position_of<Row>(own), std::move(may)});
@@ -220,8 +220,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     resource().verbs.push_back({verb::action, {}, &type_of<Command>(), std::move(name)});
     return *this;
   }
-  /// … but only while is_possible(const State&). Otherwise the link is left out, and a request with this command is refused: for the
-  /// reason that decide() gives, or else with 409. Policies, asks and timers may send the command in any state.
+  /// Declares an action that is available only while is_possible(const State&). Otherwise the link is omitted, and the request is rejected
+  /// with the reason from decide(), or else with 409. Policies, asks and timers may send the command in any state.
   template <record Command, std::predicate<const State&> Test>
   context_builder& on_action(std::string name, Test is_possible) {
     on_action<Command>(std::move(name));
@@ -231,7 +231,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
 
-  /// Aggregates are found by a text made of the command (a sale: phone and month), not by the sender's number.
+  /// Addresses aggregates by a key computed from the command (for a sale: phone number and month), instead of the sender's number.
   template <record... Command, class Key>
   context_builder& keyed_by(Key key) {
     self().key_of = [key](const value& c) {
@@ -241,30 +241,29 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     };
     return *this;
   }
-  /// Where a new aggregate lives, or one that is found by a key: those with an equal member live together. `Command`: what makes or finds
-  /// it.
+  /// Places new or keyed aggregates with equal values of this member in the same shard. `Command` creates or addresses the aggregate.
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
     return at_home<Member, Command...>([member](const auto& c) { return home_of(std::invoke(member, c)); });
   }
-  /// … with the aggregate that has this number.
+  /// Places an aggregate in the shard of the aggregate with this number.
   template <record... Command, class Member>
   context_builder& lives_with(Member number) {
     return at_home<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
   }
-  /// What the deciders of this context ask others for. They live in one shard, so that their steps stand or fall together.
+  /// Declares the commands that this context's deciders ask. The partners must be in the same shard, so that a chain is atomic.
   template <record... Command>
   context_builder& asks() {
     (self().asks.push_back({&type_of<Command>(), false}), ...);
     return *this;
   }
-  /// … where nothing is recorded for it: these may live anywhere.
+  /// Declares asks for which the partner records nothing. Such a partner may be in any shard.
   template <record... Command>
   context_builder& only_reads() {
     (self().asks.push_back({&type_of<Command>(), true}), ...);
     return *this;
   }
-  /// Its aggregates are few, and seldom change: every decider may read them all (given::all), without a message, in any shard.
+  /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
     return *this;
@@ -281,7 +280,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     self().is_pending = [test](const void* s) -> bool { return std::invoke(test, *static_cast<const State*>(s)); };
     return *this;
   }
-  /// While the settings do not use it and it holds nothing, health, operators' reports and the console leave it out. It still runs.
+  /// While `test` is false and the context has no data, it is omitted from health, management reports and the console. It still runs.
   context_builder& used_when(std::function<bool(const system_settings&)> test) {
     self().used_when = std::move(test);
     return *this;
@@ -313,7 +312,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
       };
     return h;
   }
-  // The state has the member, too: so it is known where an aggregate belongs that is there already.
+  // The state has the member too, so the home of an existing aggregate can be computed.
   template <class Member, record... Command, class Home>
   context_builder& at_home(Home home) {
     self().home_of = [home](const value& c) {
@@ -338,13 +337,13 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
  public:
   view_builder(system_declaration& system, std::size_t at) : system_(&system), at_(at) {}
 
-  /// Events that apply(rows<Row>&, const Event&, const event_meta&) takes in.
+  /// Events that apply(rows<Row>&, const Event&, const event_meta&) handles.
   template <record... Event>
   view_builder& takes() {
     (on<Event>([](rows<Row>& all, const Event& e, const event_meta& m) { apply(all, e, m); }), ...);
     return *this;
   }
-  /// As above, by any function.
+  /// Like takes(), with any function as the projection.
   template <record Event, class Apply>
   view_builder& on(Apply apply) {
     self().projections.push_back({&type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
@@ -353,14 +352,15 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
                                   }});
     return *this;
   }
-  /// Raise it (from 1) when a projection computes something else than before: the view is then rebuilt from the journal.
-  /// A new view, a change of the row's fields and a change of the events that it takes need no new version.
+  /// Raise it (from 1) when a projection changes its logic: the view is then rebuilt from the journal. A new view, a change of the row's
+  /// fields and a change of the events that it takes need no new version.
   view_builder& version(std::uint32_t of_logic) {
     self().version = of_logic;
     return *this;
   }
-  /// For a view whose rows only repeat fields of that context's aggregates, under their numbers. The node then stores no rows for it, and
-  /// reads the aggregates'. The context must have each of its fields and finders. Copies elsewhere still use the projections.
+  /// Declares a virtual view, whose rows only repeat fields of that context's aggregates under the same numbers. The node stores no rows
+  /// and reads the aggregates instead. The context must have all of the view's fields and finders. External copies still use the
+  /// projections.
   view_builder& selects_from(std::string_view context) {
     self().source = system_->context_named(context).index;
     return *this;
@@ -379,7 +379,7 @@ struct number_as_field {};
 template <class Field>
 inline constexpr number_as_field<Field> number_as{};
 
-/// What may follow tell_each().
+/// Options to chain to tell_each().
 template <record Command>
 class receiver_builder {
  public:
@@ -396,13 +396,13 @@ class receiver_builder {
   policy_declaration* policy_;
 };
 
-/// What comes of an event elsewhere. Tests and receivers are members of the event, or functions of it.
+/// Declares the commands and notifications that an event causes. Conditions and receivers are members or functions of the event.
 template <record Event>
 class policy_builder {
  public:
   explicit policy_builder(system_declaration& system) : system_(&system) {}
 
-  /// What follows in this line is for such events only.
+  /// Restricts the rest of this expression to events that pass the test.
   template <class Test>
   policy_builder& when(Test test) {
     applies_ = [test](const Event& e) -> bool { return std::invoke(test, e); };
@@ -413,7 +413,7 @@ class policy_builder {
     return when(std::not_fn(test));
   }
 
-  /// Tells the command that is composed of the event.
+  /// Sends a Command composed from the event.
   template <record Command>
   policy_builder& tell() {
     return tell<Command>([](const Event& e) { return compose<Command>(e); });
@@ -432,7 +432,7 @@ class policy_builder {
     });
     return *this;
   }
-  /// The command just told goes to the aggregate of this number; by default to the sender's own, or the one that its key finds.
+  /// Sets the receiver's number for the preceding tell(). The default is the sender's number, or the command's key.
   template <class To>
   policy_builder& at(To to) {
     system_->policies.back().to = [to](const void* e, const void*) {
@@ -440,8 +440,8 @@ class policy_builder {
     };
     return *this;
   }
-  /// Tells several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
-  /// delivered by itself. Those for one aggregate keep their order.
+  /// Sends several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
+  /// delivered separately. Those for one aggregate keep their order.
   template <record Command, class Make>
   receiver_builder<Command> tell_each(Make make) {
     add<Command>([make = only_where_it_applies<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
@@ -451,9 +451,9 @@ class policy_builder {
     });
     return receiver_builder<Command>(system_->policies.back());
   }
-  /// Tells the command that is composed of the event to every aggregate that a finder of the receiving context finds, in all shards.
-  /// Each argument is a constant (a status by its name), or a member or function of the Command. The aggregates are found page by page,
-  /// some time after the event; one whose members in the finder do not change meanwhile gets the command exactly once.
+  /// Sends a Command composed from the event to every aggregate that a finder of the receiving context finds, in all shards. Each argument
+  /// is a constant (a status by its name), or a member or function of the Command. The aggregates are found page by page, some time after
+  /// the event; one whose members in the finder do not change meanwhile gets the command exactly once.
   template <record Command, class... Argument>
   policy_builder& tell_all(std::string finder, Argument... arguments) {
     return tell_all<Command>([](const Event& e) { return compose<Command>(e); }, std::move(finder), arguments...);
@@ -500,7 +500,7 @@ class policy_builder {
 
 namespace detail {
 
-/// The events are counted.
+/// Counts each event as 1.
 struct each_is_one {
   template <class Event>
   constexpr std::int64_t operator()(const Event&) const noexcept {
@@ -514,7 +514,7 @@ struct book_line {
   std::int64_t sign = 1;
   Amount amount{};
 
-  /// … by another amount than the rest of the book. A bool counts as 1 or 0.
+  /// Overrides the book's amount for these events. A bool counts as 1 or 0.
   template <class Other>
   constexpr book_line<Other, Event...> operator()(Other other) const {
     return {sign, other};
@@ -528,14 +528,14 @@ struct numbered {
 
 }  // namespace detail
 
-/// In a book: these events add to the side …
+/// Events that add to a side of a book.
 template <record... Event>
 inline constexpr detail::book_line<detail::as_the_book_says, Event...> adds{1, {}};
-/// … and these take away from it.
+/// Events that subtract from a side of a book.
 template <record... Event>
 inline constexpr detail::book_line<detail::as_the_book_says, Event...> takes{-1, {}};
 
-/// In a book: the right side's events say in this member to which aggregate of the left side they belong.
+/// In a book: the member of the right side's events that holds the number of the left side's aggregate.
 template <class Member>
 constexpr detail::numbered<Member> numbered_by(Member member) {
   return {member};
@@ -550,7 +550,7 @@ class book_builder {
  public:
   book_builder(std::vector<book_declaration>& books, std::size_t at, Amount amount) : books_(&books), at_(at), amount_(amount) {}
 
-  /// Not how many events there were, but the sum of this member of them.
+  /// Sums this member of the events instead of counting them.
   template <class Member>
   book_builder<Member> sums(Member member) {
     return {*books_, at_, member};
@@ -597,7 +597,7 @@ class book_builder {
   Amount amount_;
 };
 
-/// Collects a system. Contexts, views and finders are stored by name, so they can be declared in any order.
+/// Builds a system_declaration. Contexts, views and finders are stored by name, so they can be declared in any order.
 class system_builder {
  public:
   explicit system_builder(std::string name) { system_.name = std::move(name); }
@@ -651,14 +651,14 @@ class system_builder {
     return add_schedule({std::move(name), &type_of<Command>(), detail::erased_schedule<Command>(std::move(make)), false, true}, {}, {});
   }
 
-  /// What must agree (book_declaration). `says` is for people: one sentence, true whenever nothing is under way.
+  /// Declares a consistency check (book_declaration). `says` states in one sentence what holds whenever no saga is in progress.
   book_builder<detail::each_is_one> book(std::string name, std::string says) {
     system_.books.push_back({std::move(name), std::move(says)});
     return {system_.books, system_.books.size() - 1, {}};
   }
 
   void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
-  /// Every object of the event feed carries this member, for readers that look for it.
+  /// Adds a constant member to every object of the event feed, for consumers that expect it.
   void every_event_says(std::string member, bool is) { system_.event_marks.emplace_back(std::move(member), is); }
 
   /// Resolves receivers and checks the whole. Throws std::logic_error naming the mistake.

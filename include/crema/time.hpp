@@ -1,4 +1,4 @@
-// Times and days as fields have them. Rules get the time in `given`, and never read a clock.
+// The field types for times and dates. Rules get the time in `given`, and never read a clock.
 #pragma once
 
 #include <compare>

@@ -79,7 +79,7 @@ int opened(const fs::path& path, int flags, const char* right) {
   return file;
 }
 
-// Nothing where the lock was taken, else why not.
+// Returns 0 if the lock was taken, else the error number.
 int try_lock(int file, int how) { return flock(file, how | LOCK_NB) == 0 ? 0 : errno; }
 
 [[noreturn]] void refuse_locked(const fs::path& directory, const std::string& who) {
@@ -156,7 +156,7 @@ void directory_lock::lock_to_write(const fs::path& directory) {
   leave_pid(file_.get());
 }
 
-// Where a file system has no locks, nobody writes to the directory either: a writer is refused there.
+// A file system without locks has no writer either, because writers are refused there.
 void directory_lock::lock_to_read(const fs::path& directory) {
   directory_.reset(opened(directory, O_RDONLY | O_DIRECTORY, "read"));
   if (try_lock(directory_.get(), LOCK_SH) != EWOULDBLOCK) return;

@@ -1,8 +1,8 @@
-// A data directory as a whole: the names in it, its lock, and its file `contents`. That says whether it holds one system or several, and
-// whether it was made to its end. Format: docs/formats/README.md.
+// The layout of a data directory: its file names, its lock, and the file `contents`, which records whether the directory holds one system
+// or several, and whether its creation has finished. Format: docs/formats/README.md.
 //
-// Problem: an absent or empty data file looks like a new one, and the directories of `serve SYSTEM` and `serve --all` look free to each
-// other. Solution: the file is there before anything else is, so that a new store is made only where nothing was.
+// A missing or empty data file looks like a new one, and `serve SYSTEM` and `serve --all` would each see the other's directory as unused.
+// So `contents` is written first, and a new store is created only in a directory that never had one.
 #pragma once
 
 #include <cstddef>
@@ -18,29 +18,29 @@
 namespace crema::storage {
 
 inline constexpr const char* data_file_name = "data.mdb";
-inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< of a backup, until it is whole
+inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< a backup's data file until it is complete
 inline constexpr const char* contents_file_name = "contents";
 inline constexpr const char* log_directory_name = "log";
 inline constexpr const char* no_replica_file_name = "no-replica";  ///< in a shard's directory: its data are on other nodes
 
-/// Of one shard among several, in a data directory or a backup.
+/// The directory name of a shard in a data directory or backup with several shards.
 std::string name_of_shard(std::size_t shard);
-/// One more than the highest shard that has a directory in this one. 0: none has.
+/// The highest shard number that has a subdirectory, plus 1. 0 if there is none.
 std::size_t shards_in(const std::filesystem::path& directory);
 
 enum class directory_state : std::uint8_t {
-  being_made,      ///< nothing in it was ever relied upon
-  being_restored,  ///< the same, and it is not to be served before it was restored
-  whole,           ///< it holds data: what is not there any more was lost
+  being_made,      ///< creation is unfinished; holds no acknowledged data
+  being_restored,  ///< likewise, and must not be served until the restore has finished
+  whole,           ///< holds data, so a missing file means data loss
 };
 
 struct directory_contents {
   bool several = false;  ///< systems, each in a directory of its own below this one
   directory_state state = directory_state::being_made;
-  std::vector<std::string> systems;  ///< of several: those that were made
+  std::vector<std::string> systems;  ///< if `several`: the systems that were created
 };
 
-/// Nothing where the file is not there. Throws storage_error: format (it cannot be understood), io.
+/// Returns nullopt if the file does not exist. Throws storage_error: format (malformed), io.
 std::optional<directory_contents> read_contents(const std::filesystem::path& directory);
 /// Durable when it returns. Throws storage_error (full, io).
 void write_contents(const std::filesystem::path& directory, const directory_contents& c);
@@ -50,8 +50,8 @@ void require_one_system(const std::filesystem::path& directory);
 
 enum class directory_use : std::uint8_t { write, read };
 
-/// A data directory belongs to one process that writes, or to any number that only read: by flock, which the kernel gives back when the
-/// process ends. LMDB itself would let two processes in, and its own locks do not survive two opens in one process.
+/// Admits one writing process, or any number of reading processes, to a data directory. Uses flock, which the kernel releases when the
+/// process exits. LMDB itself would admit two processes, and its own locks break if one process opens the file twice.
 ///
 /// A writer locks the file `lock` and the directory itself. A reader locks the directory alone, so a read-only medium can be read.
 class directory_lock {
@@ -66,15 +66,15 @@ class directory_lock {
   file_descriptor directory_, file_;
 };
 
-/// The directory of a node that serves several systems: locked as a whole for as long as this lives.
+/// The data directory of a node that serves several systems. Locked for the lifetime of this object.
 class directory_of_several {
  public:
-  /// Made if it is not there. Throws storage_error: locked, unsupported, io, format (it holds one system).
+  /// Creates the directory if needed. Throws storage_error: locked, unsupported, io, format (it holds one system).
   explicit directory_of_several(const std::filesystem::path& directory);
 
-  /// It was made before, so its data has to be there.
+  /// Whether the system was created earlier, so that its data must exist.
   bool has(std::string_view system) const;
-  /// These have all been made: from now on their data has to be there.
+  /// Records that these systems were created: from now on their data must exist.
   void note_made(const std::vector<std::string>& systems);
 
  private:

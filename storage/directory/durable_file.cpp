@@ -31,8 +31,8 @@ int open_or_refuse(const fs::path& path, int flags) {
   return file;
 }
 
-// Its maker may have ended before the name was synced, or never synced it. Where something is in it, the name was synced.
-// Above a directory that an operator made, crema may have no right to read.
+// The directory's creator may not have synced its name. The name of a non-empty directory was synced. Crema may lack read permission on the
+// parent of a directory that an operator created.
 void sync_name_of_empty(const fs::path& directory) {
   std::error_code error;
   const auto above = parent_of(directory);

@@ -1,4 +1,4 @@
-// What is to become of a commit on purpose: said to a store that can be made to fail (storage/faulty), by the fault injection.
+// A fault that fault injection asks the faulty store (storage/faulty) to apply to a commit.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@ namespace crema::storage {
 
 struct commit_fault {
   std::optional<storage_errc> failure;
-  bool torn = false;  ///< the process is to die in the middle of it
+  bool torn = false;  ///< kill the process during the commit
   std::chrono::milliseconds delay{0};
 };
 /// Asked before each commit, on the writer's thread.

@@ -43,7 +43,7 @@ class faulty_transaction final : public transaction {
     if (!v.failure || v.kept) live().commit();
     if (!v.failure) return;
     if (*v.failure == storage_errc::io) broken_ = true;
-    inner_.reset();  // lets go of the writer's place, as a failed commit does
+    inner_.reset();  // releases the writer slot, as a failed commit does
     fail(*v.failure, "commit");
   }
 

@@ -1,9 +1,9 @@
-// A store that fails on purpose: wraps any other and does what a fault_plan says. Behind the fault injection of a running node,
-// and behind tests that run a scenario once for every operation that could fail.
+// Wraps a store and injects the failures of a fault_plan. Used for fault injection in a running node, and by tests that run a scenario once
+// for each operation that could fail.
 //
-// It fails as a disk does. After a failed put or erase its transaction cannot be committed; after `io` at a commit the wrapped commit
-// may have happened or not, and the store takes no more writes until it is wrapped anew (a node that restarts on the same disk).
-// Threads: a plan from any thread at any time; the store as storage/store.hpp says.
+// Failures behave like those of a disk. After a failed put or erase, the transaction cannot be committed. A commit that fails with `io` may
+// or may not be stored, and the store rejects writes until it is wrapped again, which simulates a restart.
+// Threads: the plan is thread-safe; for the store, see storage/store.hpp.
 #pragma once
 
 #include <array>
@@ -24,7 +24,7 @@ namespace crema::storage {
 
 enum class write_operation : std::uint8_t { put, erase, commit };
 
-/// What is on the disk after a commit that failed with `io`: both happen in life. Any other failure leaves the old state.
+/// Whether a commit that failed with `io` is stored; real disks do both. Any other failure leaves the old state.
 enum class failed_commit : std::uint8_t { lost, kept, by_seed };
 
 class fault_plan {
@@ -38,19 +38,19 @@ class fault_plan {
   void fail_nth(std::optional<write_operation> op, std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost);
   /// The same, counted over all kinds: with nth = 1 … operations() of a good run, every place is tried.
   void fail_nth(std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost) { fail_nth({}, nth, code, after); }
-  /// Every operation fails until clear(): a full disk, a disk that is gone, a process that is as good as dead.
+  /// Every operation fails until clear(). Simulates a full disk, a lost disk or a dying process.
   void fail_all(storage_errc code);
   /// Each commit takes this much longer, evenly spread.
   void delay_commits(std::chrono::milliseconds shortest, std::chrono::milliseconds longest);
-  /// No: the disk has room for what is under way only (store::short_of).
+  /// If false, the disk has space only for work in progress (store::short_of).
   void leave_room(bool yes) { room_ = yes; }
   bool leaves_room() const noexcept { return room_; }
-  /// Asked at each commit, on the writer's thread; what it says comes on top of the plan's own faults. {} ends it.
+  /// `ask` is called at each commit, on the writer's thread, and adds to the plan's own faults. {} removes it.
   void advise(commit_adviser ask);
-  /// Called as a torn commit begins, and returns: soon after, the process is dead. Without it, a torn commit fails with `io` and is
-  /// lost or kept by the seed, which is what a process finds that died in the middle of one.
+  /// `die` is called at the start of a torn commit; it returns, and the process dies soon after. Without it, a torn commit fails with `io`,
+  /// and the seed decides whether it is stored, as after a real crash.
   void on_torn(std::function<void()> die);
-  /// No more faults and delays. The counts go on.
+  /// Removes all faults and delays. Keeps the counters.
   void clear();
 
   std::uint64_t operations() const;
@@ -60,13 +60,13 @@ class fault_plan {
     std::optional<storage_errc> failure;
     bool kept = false;
   };
-  /// For the store: counts the operation, lets its delay pass and says what becomes of it.
+  /// Called by the store: counts the operation, applies its delay and returns its outcome.
   verdict next(write_operation op);
 
  private:
   struct fault {
     std::optional<write_operation> op;  // nullopt: any
-    std::uint64_t left;                 // operations until it strikes; 0: it has
+    std::uint64_t left;                 // operations until the fault fires; 0: fired
     storage_errc code;
     failed_commit after;
   };

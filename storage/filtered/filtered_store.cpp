@@ -29,7 +29,8 @@ std::uint32_t bit_of(std::uint64_t hash, std::size_t word) noexcept {
 
 std::uint64_t hash_of(std::string_view group) noexcept { return XXH3_64bits(group.data(), group.size()); }
 
-// Adds before it commits: a reader that sees the commit finds it in the filter. All at once, as each goes to a place of its own in memory.
+// Adds keys to the filter before it commits, so a reader that sees the commit finds them. Adds them together, since each touches a
+// different memory location.
 class feeding_transaction final : public wrapping_transaction {
  public:
   feeding_transaction(std::unique_ptr<transaction> below, bloom_filter& groups) : wrapping_transaction(std::move(below)), groups_(groups) {}
@@ -77,8 +78,7 @@ class filtered_store final : public wrapping_store {
     if (told && !stop.stop_requested()) told(why);
   }
 
-  // In pieces, each with a snapshot of its own: a long one would keep the store from using pages again. What comes or goes meanwhile was
-  // put by a transaction that added it.
+  // Uses one snapshot per chunk, because a long snapshot would prevent page reuse. Concurrent transactions add their own keys.
   void learn(const std::stop_token& stop) {
     constexpr int pieces_kept = 500;  // half a million entries, which only this looks at
     std::string from(index_groups_begin());
@@ -107,7 +107,7 @@ class filtered_store final : public wrapping_store {
 
   bloom_filter groups_;
   std::atomic<bool> knows_all_{false};
-  std::jthread learns_;  // the last: it ends before what it uses
+  std::jthread learns_;  // last: it must stop before the members that it uses
 };
 
 }  // namespace

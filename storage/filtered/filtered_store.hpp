@@ -1,10 +1,9 @@
-// A store that can say at once what is surely not in the index: wraps any other (docs/adr/0032).
+// Wraps a store with a Bloom filter that rules out absent index keys without a read (docs/adr/0032).
 //
-// What is new is looked for all the same: an aggregate by its key, a row by its finder. Such a look, which finds nothing, goes through the
-// whole tree of a large table. Here a Bloom filter holds the groups of index keys (storage/tables/layout: index_group) that may
-// exist: each transaction adds its own before it commits, and what was there at the opening is learnt from the table. Until all of it is
-// learnt, the answer is "maybe". What is erased stays in the filter until the next opening.
-// Threads: as storage/store.hpp says.
+// New aggregates and rows are looked up by key or finder too, and each such miss descends the tree of a large table. The filter holds the
+// index key groups (storage/tables/layout: index_group) that may exist. Each transaction adds its groups before it commits. Existing groups
+// are loaded when the store opens; until that finishes, the result is "maybe". Erased keys stay in the filter until the next open.
+// Threads: see storage/store.hpp.
 #pragma once
 
 #include <array>
@@ -21,19 +20,19 @@
 
 namespace crema::storage {
 
-/// Which hashes were added: "no" is certain, "maybe" is wrong now and then. Pure.
+/// A set of hashes with false positives but no false negatives. Pure.
 ///
-/// A split block Bloom filter (Putze, Sanders, Singler 2007; the one that Parquet's format describes): all bits of a hash lie in one block
-/// of 32 bytes, so that a question costs one line of memory. With 10 bits for each hash one answer in a hundred is "maybe" in vain, with
-/// 20 bits one in ten thousand; a filter that is fuller than planned says "maybe" more often, and is never wrong.
+/// A split block Bloom filter (Putze, Sanders, Singler 2007, as in the Parquet format): all bits of a hash are in one 32-byte block, so a
+/// lookup touches one cache line. The false positive rate is 1 in 100 at 10 bits per hash, and 1 in 10,000 at 20 bits. Overfilling only
+/// raises that rate.
 class bloom_filter {
  public:
   /// `bytes`: rounded up to whole blocks, one at least.
   explicit bloom_filter(std::size_t bytes);
 
-  /// Any thread. A thread that learns by a lock or a commit that something was added finds it.
+  /// Thread-safe. The hash is visible to any thread that synchronizes with the caller through a lock or a commit.
   void add(std::uint64_t hash) noexcept;
-  void add(std::span<const std::uint64_t> hashes) noexcept;  ///< faster than one by one: memory is asked for ahead
+  void add(std::span<const std::uint64_t> hashes) noexcept;  ///< prefetches, so it is faster than single calls
   /// False: it was not added. Any thread.
   bool may_have(std::uint64_t hash) const noexcept;
 
@@ -49,11 +48,11 @@ class bloom_filter {
 
 enum class learning : std::uint8_t {
   at_opening,  ///< before this returns
-  beside,      ///< on a thread of its own, which interrupts nobody
+  beside,      ///< on a background thread
 };
 
-/// `bytes`: of the filter; 0: there is none, and the answer is always "maybe".
-/// `told`: once, by the learning thread, when it has ended: empty, or why not all could be read; the answer then stays "maybe".
+/// `bytes`: the filter size; 0 disables the filter, so the result is always "maybe".
+/// `told`: called once by the loading thread when it ends, with an error message or "". After an error, the result stays "maybe".
 std::unique_ptr<store> make_filtered_store(std::shared_ptr<store> below, std::size_t bytes, learning how,
                                            std::function<void(const std::string&)> told = {});
 

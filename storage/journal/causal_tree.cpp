@@ -41,7 +41,7 @@ struct search {
   bool complete = true;
 };
 
-// Reads the journal of one shard, and has another one read on where a message has left.
+// Reads one shard's journal, and delegates to another shard's reader when a message crosses shards.
 class shard_reader {
  public:
   shard_reader(search& all, shard_id shard) : all_(all), s_(*all.shards[shard]), shard_(shard), limits_(all.limits) {}
@@ -146,7 +146,7 @@ class shard_reader {
     caused_by caused;
     for (const auto& m : r->messages) caused[m.causation].push_back(follow(m, r->at));
     take_in(step, r, caused);
-    // What it carries for a partner whose record was not found stands below itself.
+    // Messages of a partner whose record was not found become children of this step.
     for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
     if (r->dead_lettered) follow_dead_letter(step, *r);
   }
@@ -221,7 +221,7 @@ class shard_reader {
       if (next.cause == step_cause::message) next.cause = step_cause::result;
   }
 
-  // A call that waited for so long that its record lies beyond the search: it has caused one of the caller's.
+  // For a call whose record lies beyond the search limit: finds it as the cause of one of the caller's records.
   record_ptr find_by_result(const stored_message& call) {
     record_ptr found;
     (void)walk_history(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
@@ -233,7 +233,7 @@ class shard_reader {
     return found;
   }
 
-  // It is cancelled by its aggregate, or by an asker: probably by the one with which its conversation began.
+  // It is cancelled by its aggregate, or by a caller: probably by the one with which its conversation began.
   causal_step follow_named_timer(causal_step step, const stored_message& m) {
     step.state = step_state::waiting;
     if (s_.get(table::timers, timer_key(m.due_ms, m.ref.id))) return step;
@@ -256,7 +256,7 @@ class shard_reader {
     return step;
   }
 
-  // What a message of another shard has become here. Nothing: it has not come yet.
+  // The step that a message from another shard caused here; nullopt if it has not arrived yet.
   std::optional<causal_step> find_arrived(const stored_message& sent, shard_id from) {
     const auto is_it = [&](const stored_message& m) { return m.first_id == sent.ref.id; };
     const auto has_it = [&](const journal_record& r) {
@@ -295,7 +295,7 @@ class shard_reader {
     return found;
   }
 
-  // A step that no asker's record confirmed. While its hold is in the outbox, the asker may still do so.
+  // A step that no caller's record confirmed. While its hold is in the outbox, the caller may still do so.
   void add_undo(causal_step& step, const journal_record& held) {
     if (waits(held.hold_ref())) return;
     causal_step undo;

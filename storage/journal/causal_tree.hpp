@@ -1,13 +1,13 @@
-// What caused what, read from the journal: every conversation in which an aggregate took part, as trees of steps.
+// Reads causal trees from the journal: one tree of steps for each conversation in which an aggregate took part.
 //
-// Start here. A step is one aggregate's record with what led to it. Links are those of the journal itself: a message is consumed by its
-// receiver's record, an asker's record confirms the holds of its partners, a hold that was not confirmed is consumed by its undo. From
-// each of the aggregate's own records the tree climbs to where the conversation began, then goes down again from there.
+// Start here. A step is one aggregate's record and its cause. The edges come from the journal: the receiver's record consumes a message,
+// the caller's record confirms its partners' holds, and an undo consumes an unconfirmed hold. From each of the aggregate's records, the
+// search climbs to the start of the conversation and then descends.
 //
-// A link forward (who consumed this?) is looked for in the journal of the receiving partition, behind the sender's record; a link
-// backward is a look-up. A message to another shard is consumed by its relay, and found there by its name. So the age of the aggregate
-// does not matter. What bounds the work is `tree_limits`; a tree that met one says so. Belongs to the thread of its snapshot; seconds at
-// the very most, so not for an io thread.
+// A backward edge is a lookup. A forward edge needs a scan of the receiving partition's journal, starting after the sender's record. A
+// message to another shard is consumed by its relay, and found in that shard by its id. So the cost does not depend on the aggregate's age.
+// `tree_limits` bounds the work, and the result reports truncation. Runs on the snapshot's thread and may take seconds, so do not call it
+// on an I/O thread.
 #pragma once
 
 #include <cstdint>
@@ -25,11 +25,11 @@
 namespace crema::storage {
 
 enum class step_cause : std::uint8_t {
-  request,       ///< somebody outside; the journal does not keep the command
+  request,       ///< from a client; the journal does not keep the command
   ask,           ///< a partner's chain; the journal does not keep the command
   message,       ///< a policy's command
   timer,         ///< a command that the aggregate set for itself
-  undo,          ///< the asker did not confirm the step
+  undo,          ///< the caller did not confirm the step
   notification,  ///< to a person
   replay,        ///< a dead letter that was sent again
   call,          ///< to an external service; its record is the one that carries its result
@@ -41,8 +41,8 @@ std::string_view name_of(step_cause c) noexcept;
 enum class step_state : std::uint8_t {
   recorded,
   waiting,    ///< on its way: not handled, delivered or due yet
-  dead,       ///< a dead letter that waits for people
-  dropped,    ///< a dead letter that people gave up
+  dead,       ///< a dead letter that awaits an operator
+  dropped,    ///< a dead letter that an operator discarded
   unknown,    ///< handled, but its record was not found within the limits
   cancelled,  ///< a timer that was replaced or cancelled
 };
@@ -63,15 +63,15 @@ struct causal_step {
 };
 
 struct tree_limits {
-  std::size_t own_records_max = 100;       ///< the newest of the aggregate that are climbed from
+  std::size_t own_records_max = 100;       ///< how many of the aggregate's newest records to start from
   std::size_t steps_max = 2000;            ///< of all trees
-  std::size_t search_records_max = 50000;  ///< looked at for one link
-  std::size_t records_max = 500000;        ///< looked at in all
+  std::size_t search_records_max = 50000;  ///< scanned for one edge
+  std::size_t records_max = 500000;        ///< scanned in total
 };
 
 struct causal_forest {
   std::vector<causal_step> roots;  ///< one a conversation, oldest first
-  bool complete = true;            ///< false: a limit was met, something is missing
+  bool complete = true;            ///< false: truncated by a limit
 };
 
 /// Of the aggregate's shard among all of them, with `partitions` of each context. Nothing where it never recorded anything. Throws

@@ -81,7 +81,7 @@ idempotency_key read_key(wire::reader& in) {
   return k;
 }
 
-// What a dead request says of itself. FROZEN.
+// Flags of a dead-lettered request. FROZEN.
 constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4;
 
 void put_request(wire::writer& out, const dead_letter& d) {
@@ -172,7 +172,7 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
   trace.sampled = (flags & is_sampled) != 0;
 }
 
-// What put_differences wrote, the rest from the bearer.
+// Reads the output of put_differences, and takes the other fields from the bearer.
 void read_differences(wire::reader& in, unsigned flags, address& subject, address& correlation, trace_context& trace, const bearer& by,
                       const type_catalog& types) {
   read_address_or(in, (flags & other_subject) != 0, subject, by.subject, types);

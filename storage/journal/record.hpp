@@ -1,4 +1,4 @@
-// Journal records and the durable messages they carry: the full truth from which state rows, indexes, views, outbox, timers and
+// Journal records and the durable messages they carry: the source of truth from which state rows, indexes, views, outbox, timers and
 // idempotency keys can be derived again. Byte format: docs/formats/journal.md.
 //
 // Start here. A record is one step of one aggregate: the events, the messages these cause, and what the step consumed. Pure data.
@@ -30,7 +30,7 @@ struct address {
   friend bool operator==(const address&, const address&) = default;
 };
 
-/// Where a durable message waits: one lane a receiving partition, read in order.
+/// The outbox queue of a durable message. Each receiving partition has one lane, which is read in order.
 struct lane {
   std::uint16_t context = 0;
   std::uint16_t partition = 0;
@@ -39,22 +39,22 @@ struct lane {
 };
 /// The lane of a context's calls, which include its notifications; no partition has this number.
 inline constexpr std::uint16_t call_partition = 0xFFFE;
-/// Stands for a context's views where their writer is fenced; nothing waits in it.
+/// A pseudo-partition that fences the writer of a context's views. It holds no messages.
 inline constexpr std::uint16_t view_partition = 0xFFFD;
 /// The lane of a context's sweeps: messages for all its aggregates that a finder finds.
 inline constexpr std::uint16_t sweep_partition = 0xFFFC;
-/// What leaves for the same context in another shard waits in the lane with this number and the shard's. FROZEN.
+/// Messages for the same context in another shard use the lane with this number plus the shard number. FROZEN.
 inline constexpr std::uint16_t first_leaving_partition = 0xF000;
 constexpr lane lane_to_shard(std::uint16_t context, shard_id shard) noexcept {
   return {context, static_cast<std::uint16_t>(first_leaving_partition + shard)};
 }
-/// The shard for which the messages of a lane leave; nothing: they stay.
+/// The destination shard of a lane's messages; nullopt if they stay in this shard.
 constexpr std::optional<shard_id> leaves_for(lane l) noexcept {
   if (l.partition < first_leaving_partition || l.partition >= sweep_partition) return std::nullopt;
   return l.partition - first_leaving_partition;
 }
 
-/// A message's name for ever: the record that put it, and its place in it.
+/// The permanent id of a message: the record that created it, and its position in that record.
 struct message_id {
   std::uint64_t sequence = 0;
   std::uint32_t index = 0;
@@ -68,11 +68,11 @@ struct outbox_ref {
   friend std::size_t hash_value(const outbox_ref& r) noexcept { return r.id.sequence ^ std::uint64_t{r.id.index} << 48U; }
 };
 
-/// What every try of a call to an external service sends, whatever record puts the call.
+/// The part of a call to an external service that is the same in every attempt, whichever record enqueues the call.
 struct stored_call {
   std::string key;
   timestamp recorded_at;
-  http_request request;  ///< without a method: a restore has erased it, as it named a person
+  http_request request;  ///< no method: erased by a restore because it had personal data
   friend bool operator==(const stored_call&, const stored_call&) = default;
 };
 
@@ -87,15 +87,15 @@ struct stored_message {
   bool compensating = false;        ///< part of undoing a failed chain: views skip its effects
   bool is_external_fact = false;    ///< a call's result or a webhook: a dead letter if the decider refuses it
   std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
-  message_id first_id;              ///< the one it had before: in the shard that it came from, or when it became a dead letter; else 0
+  message_id first_id;              ///< its earlier id, in the source shard or as a dead letter; else 0
   std::uint64_t first_history = 0;  ///< of a notification that was restored: the history to which `first_id` belongs; else 0
   value payload;                    ///< empty only in a hold: the step cancels the timer `timer_name`
   std::string timer_name{};         ///< of a timer with a name, also once it has fired
-  /// Set: it is a sweep, `to` no number. Where it goes on among the finder's index keys, behind their common prefix.
+  /// Set for a sweep, whose `to` has no number. The position at which it resumes in the finder's index keys, after their common prefix.
   std::shared_ptr<const std::string> sweep_cursor{};
   std::shared_ptr<const stored_call> call{};  ///< set: `payload` is a call to an external service
 
-  /// Under which a notification is known outside, whatever record has put it.
+  /// The external id of a notification. It stays the same whichever record enqueues it.
   const message_id& known_as() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
 };
 
@@ -112,7 +112,7 @@ struct scheduled_time {
   timestamp due;
 };
 
-/// A step taken for an asker that has not yet recorded its own: undone unless a record confirms it. Its messages wait in it.
+/// A step taken for a caller that has not recorded its own step yet. Undone unless a record confirms it. Holds back the step's messages.
 struct hold {
   address subject;  ///< whose step it is
   address correlation;
@@ -121,7 +121,7 @@ struct hold {
   std::vector<stored_message> messages;
 };
 
-/// How a dead letter had come. FROZEN: numbers are on disk.
+/// How a dead letter was originally delivered. FROZEN: the numbers are on disk.
 enum class letter_kind : std::uint8_t {
   message = 0,  ///< durable: may be sent again
   request = 1,  ///< of a caller, which may have asked again: may be sent again under its key
@@ -140,7 +140,7 @@ struct dead_letter {
   std::optional<idempotency_key> idempotency = std::nullopt;
 };
 
-/// As std::optional, for what is large and mostly absent.
+/// Like std::optional, for large values that are usually absent.
 template <class T>
 class boxed {
  public:
@@ -172,7 +172,7 @@ struct journal_record {
   std::vector<std::pair<std::int64_t, message_id>> fired;  ///< timers (due, id) that this record turned into messages
   std::vector<cancelled_timer> cancelled;                  ///< timers that this step, or one that it confirms, replaces or cancels
   boxed<scheduled_time> scheduled;                         ///< set: its message is that schedule's command
-  std::optional<hold> held;                                ///< set: this step itself waits for its asker's record
+  std::optional<hold> held;                                ///< set: this step itself waits for its caller's record
   std::optional<idempotency_key> idempotency;
   boxed<dead_letter> dead_lettered;
   std::vector<std::uint64_t> dead_letters_removed;  ///< dead letters taken away
@@ -182,7 +182,7 @@ struct journal_record {
   trace_context trace;
   bool compensating = false;
 
-  /// It is no aggregate's step: the sequences before it may have been left out, as other shards had come further.
+  /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
   /// Sequence numbers the record takes up.
   std::uint64_t width() const noexcept { return events.empty() ? 1 : events.size(); }
@@ -196,12 +196,12 @@ std::string_view as_bytes(const std::array<std::uint8_t, N>& id) noexcept {
   return {reinterpret_cast<const char*>(id.data()), N};
 }
 
-/// Asks for these bytes to be brought into the processor's cache. They need not be there.
+/// Prefetches these bytes into the CPU cache. The address need not be valid.
 inline void prefetch(const void* first, std::size_t bytes) noexcept {
   for (std::size_t at = 0; at < bytes; at += 64) __builtin_prefetch(static_cast<const char*>(first) + at);
 }
 
-/// Its own, those in its hold, and its dead letter.
+/// Visits the record's messages, including those in its hold and its dead letter.
 template <class Record, class Visit>
 void for_each_message(Record& r, Visit visit) {
   for (auto& m : r.messages) visit(m);
@@ -210,7 +210,7 @@ void for_each_message(Record& r, Visit visit) {
   if (r.dead_lettered) visit(r.dead_lettered->message);
 }
 
-/// Wherever it names an aggregate.
+/// Visits every aggregate address in the record.
 template <class Visit>
 void for_each_address(journal_record& r, Visit visit) {
   for (auto* const a : {&r.subject, &r.correlation}) visit(*a);
@@ -221,11 +221,11 @@ void for_each_address(journal_record& r, Visit visit) {
   });
 }
 
-/// The body of a record: everything but sequence, partition and checksums, which its surroundings say.
+/// Encodes a record without its sequence, partition and checksums, which the enclosing block supplies.
 std::string encode_body(const journal_record& r, const type_catalog& types);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
-/// Its events without its messages and holds, which take most of the time to decode. Throws decode_error.
+/// Decodes a record's events but not its messages and holds, which take most of the time. Throws decode_error.
 record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types);
 /// Takes the first event off record_head::encoded. Throws decode_error.
 value decode_next_event(std::string_view& encoded, const type_catalog& types);

@@ -34,7 +34,7 @@ constexpr int records_level = -1;  // the best without entropy coding of literal
 
 // The value that begins with `zstd`; empty where `records` are better left as they are.
 std::string packed(std::string_view records) {
-  // Working space is made once a thread: it is larger than what is worked on.
+  // One context per thread, reused: it is larger than the data that it compresses.
   thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> packer(ZSTD_createCCtx(), &ZSTD_freeCCtx);
   std::string out(1 + ZSTD_compressBound(records.size()), zstd);
   const auto size = ZSTD_compressCCtx(packer.get(), out.data() + 1, out.size() - 1, records.data(), records.size(), records_level);
@@ -60,7 +60,7 @@ bool seek_block(cursor& at, std::uint64_t offset) {
   return at.prev() || at.seek(key);
 }
 
-// Of the changes of one key, the last one: in the order of the keys, as the store likes it best. Their bytes outlive this.
+// The last change of each key, in key order, which is fastest for the store. The changes' bytes must outlive this object.
 class sorted_changes {
  public:
   explicit sorted_changes(std::size_t expected) { all_.reserve(expected); }
@@ -218,7 +218,7 @@ journal_writer::journal_writer(store& s, const system_declaration& system)
   for (const auto& c : system.contexts) counters_[c.index] = read_number(*now, table::meta, counter_key(c.id)).value_or(0);
 }
 
-// What some steps change together. They outlive it.
+// The combined changes of several steps, which must outlive the batch.
 class journal_writer::batch {
  public:
   batch(journal_writer& log, std::size_t steps) : log_(log), tx_(log.store_.write()), sorted_(8 * steps), counters_before_(log.counters_) {
@@ -314,7 +314,7 @@ class journal_writer::batch {
     });
   }
 
-  // Before all else of `meta`: what a step says there counts.
+  // Runs before the other writes to `meta`, so that a step's own value wins.
   void put_counters() {
     if (has_records_) {
       tx_->put(table::meta, next_sequence_key(), number_key(log_.next_sequence_));

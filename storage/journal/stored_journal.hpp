@@ -1,5 +1,5 @@
-// The journal in the store: records in blocks, chained by their checksums. journal_writer commits a batch of steps with all that follows
-// from them; journal_reader gives the records back. Format: docs/formats/journal.md.
+// The stored journal: blocks of records, chained by checksums. journal_writer commits a batch of steps and all data derived from them;
+// journal_reader reads the records. Format: docs/formats/journal.md.
 #pragma once
 
 #include <cstddef>
@@ -25,16 +25,16 @@ struct raw_record {
   std::uint64_t sequence = 0;
   std::uint64_t previous_checksum = 0;  ///< of the record before it in the journal
   std::uint64_t checksum = 0;
-  std::string_view body;  ///< dies with its block
+  std::string_view body;  ///< valid as long as its block
 
   bool intact() const noexcept;
 };
 
-/// The record's place is part of its checksum: one that is moved or repeated is noticed.
+/// The checksum covers the record's position, so a moved or duplicated record is detected.
 std::uint64_t seal(std::string_view body, std::uint64_t previous, std::uint16_t partition, std::uint64_t sequence);
 
-/// Makes a block: records of one commit in one value, compressed where that makes it smaller. Takes them in log order, none left out,
-/// until it is full; more would make reading one of them expensive.
+/// Builds a block: consecutive records of one commit in one value, compressed if that saves space. The size is limited, because a larger
+/// block would make reading a single record expensive.
 class block_builder {
  public:
   bool empty() const noexcept { return records_.empty(); }
@@ -81,8 +81,8 @@ class journal_reader {
   /// Begins with the record that holds offset `from`, or the next one; an earlier record may come before it, as only decoding tells
   /// how many offsets a record takes up.
   journal_reader(const snapshot& s, std::uint64_t from);
-  /// The next record, or nothing at the end; its body dies with the next call. Throws storage_error (corrupt) for a block that cannot
-  /// be read on; the call after that begins with the next block.
+  /// Returns the next record, or nullopt at the end. Its body is valid until the next call. Throws storage_error (corrupt) for an
+  /// unreadable block; the next call then continues with the following block.
   std::optional<raw_record> next();
 
  private:
@@ -100,7 +100,7 @@ struct chain_end {
 };
 chain_end read_chain_end(const snapshot& s);
 
-/// Appends records, and writes the rows, messages, timers and counters that follow from them. Of one thread at a time.
+/// Appends records, and writes the rows, messages, timers and counters that follow from them. Not thread-safe.
 class journal_writer {
  public:
   /// Reads where the log ends. Throws storage_error (corrupt) where the tail does not match its checksum.
@@ -110,8 +110,8 @@ class journal_writer {
   const type_catalog& types() const noexcept { return types_; }
   std::uint64_t next_sequence() const noexcept { return next_sequence_; }
 
-  /// Steps in the order of the log, in one transaction; later changes of a key replace earlier ones. Throws storage_error; then nothing may
-  /// be taken as done and the writer is not to be used again.
+  /// Writes the steps in log order, in one transaction; the last change to a key wins. Throws storage_error; then no step may be treated as
+  /// committed, and the writer must not be used again.
   void write(std::span<commit_item> steps);
 
  private:

@@ -66,7 +66,7 @@ MDB_dbi main_table(MDB_txn* txn) {
   return dbi;
 }
 
-// Asked for a block that the file has, so that nothing changes.
+// Probes with a block that the file already has, so that nothing changes.
 bool can_reserve(int file) { return fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 1) == 0 || (errno != EOPNOTSUPP && errno != ENOSYS); }
 
 void require_room(int file, std::uint64_t bytes, const fs::path& directory, const copy_limits& limits) {
@@ -81,7 +81,7 @@ void require_room(int file, std::uint64_t bytes, const fs::path& directory, cons
 
 // From the pipe that LMDB writes to, into the file.
 void write_copy(int from, int to, const fs::path& directory, const copy_limits& limits) {
-  constexpr std::uint64_t sync_each_bytes = 32ULL << 20U;  // so that a commit beside it never waits for more than that
+  constexpr std::uint64_t sync_each_bytes = 32ULL << 20U;  // bounds the delay of concurrent commits
   std::vector<char> piece(1U << 20U);
   std::uint64_t unsynced = 0;
   while (const auto n = read(from, piece.data(), piece.size())) {
@@ -124,7 +124,7 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   check(rc, "copy the store");
 }
 
-// The copy has the opening mark of its source, which is not true of it.
+// The copy inherits its source's opening mark, which is wrong for the copy.
 void mark_as_closed(const fs::path& file, std::uint64_t bytes) {
   const auto env = create_env("open the copy");
   constexpr std::uint64_t room_for_the_mark = 1ULL << 20U;
@@ -311,7 +311,7 @@ void preallocation::look(std::uint64_t used_bytes) noexcept try {
   }
   const bool fits = disk_bytes_free(file_) >= limits_.reserve_bytes + (wanted - from);
   has_room_ = fits && reserve(from, wanted - from);
-} catch (const storage_error&) {  // nobody knows what is free: the next commit will say what is wrong with the disk
+} catch (const storage_error&) {  // free space is unknown; the next commit reports the disk error
 }
 
 // fallocate and not posix_fallocate: where a file system cannot do it, the C library would write every block, for as long as that takes.
@@ -328,7 +328,7 @@ std::uint64_t preallocation::bytes_ahead(std::uint64_t used_bytes) const noexcep
   return end > used_bytes ? end - used_bytes : 0;
 }
 
-// Cutting a file to the length that it has lets go of the blocks behind. A failure leaves them to it, which harms nobody.
+// Truncating a file to its current length releases the blocks after its end. A failure is harmless: they stay reserved.
 void preallocation::give_back() noexcept {
   struct stat found {};
   if (fstat(file_, &found) != 0 || ftruncate(file_, found.st_size) != 0) return;

@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What the first commit writes takes some 100 KiB. A larger file beside the note that it is being made was put there by somebody.
+// The first commit writes about 100 KiB. A larger file in a directory marked as unfinished came from elsewhere.
 constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
 
 std::string what_to_do() {
@@ -59,11 +59,10 @@ void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
   throw storage_error(storage_errc::corrupt, "The file " + name + " is missing from an initialized directory" + what_to_do() + ".");
 }
 
-// Whether the data file is to be made. The directory is locked by the caller.
+// Whether the data file must be created. The caller holds the directory lock.
 //
-// Problem: LMDB makes a file that is missing or has no bytes, so a store that was lost or cut to nothing would come up as an empty one.
-// Solution: a new one is made only where nothing was, and the directory says so before it is (storage/directory/data_directory.hpp).
-// Where it was begun to be made and never relied upon, what is left of that goes.
+// LMDB initializes a missing or empty file, so a lost or truncated store would open as an empty one. Therefore a file is created only in a
+// new directory, which is marked first (storage/directory/data_directory.hpp). Remains of an unfinished creation are removed.
 bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   const auto file = directory / data_file_name;
   const auto contents = read_contents(directory);
@@ -92,7 +91,7 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   return false;
 }
 
-// To read, it has to be there; to write, it is made.
+// A reader needs an existing directory; a writer creates it.
 const fs::path& prepared(const fs::path& directory, const lmdb_options& options) {
   if (!options.read_only && !options.must_exist)
     make_private_directories(directory);
@@ -174,8 +173,8 @@ void environment::open_env() {
   check(mdb_reader_check(env_.get(), &dead), "clear stale readers");
 }
 
-// The limit is for what is new: what is under way has its reserve beyond what is used, also where the limit is reached or was lowered.
-// So a store that ended at its limit comes up, and goes on with what it had begun.
+// The limit applies to new work. Work in progress has a reserve beyond the used size, even if the limit is reached or was lowered. So a
+// store that stopped at its limit can open and finish that work.
 void environment::widen_map() {
   map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
   near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
@@ -216,7 +215,8 @@ std::optional<std::string_view> environment::note_of(MDB_txn* reader, std::strin
   return to_view(value);
 }
 
-// All were made by one commit, and what counts as whole has had another one: where one is missing, or all are empty, this is not that file.
+// One commit creates all tables, and a complete store has had a second commit. So a missing table, or all tables empty, means that this is
+// the wrong file.
 void environment::open_tables(MDB_txn* reader) {
   std::size_t entries = 0;
   check(mdb_dbi_open(reader, nullptr, 0, &list_of_tables_), "open the tables");
@@ -319,14 +319,14 @@ void environment::commit(MDB_txn* writer, bool changed) {
     abort(writer);
     throw;
   }
-  // Given up first: another thread may begin as soon as the commit has let go of LMDB's writer mutex.
+  // Cleared first: another thread may begin as soon as the commit has released LMDB's writer mutex.
   writing_ = std::thread::id{};
   int rc = 0;
   try {
     const paced_sync evenly(file_, used_bytes());
     rc = mdb_txn_commit(writer);
     if (rc != 0 && has_ended()) rc = MDB_PANIC;
-  } catch (...) {  // damage was found on the way; the transaction is neither there nor gone
+  } catch (...) {  // corruption was found; the transaction's state is undefined
     broken_ = true;
     throw;
   }
@@ -339,7 +339,7 @@ void environment::commit(MDB_txn* writer, bool changed) {
   make_room();
 }
 
-// Once it could not write its meta page, for whatever reason, LMDB lets nobody read or write any more.
+// After any failure to write its meta page, LMDB refuses all reads and writes.
 bool environment::has_ended() const noexcept {
   MDB_txn* reader = nullptr;
   const int rc = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader);
@@ -347,7 +347,7 @@ bool environment::has_ended() const noexcept {
   return rc == MDB_PANIC;
 }
 
-// With the first commit something is there that may be relied upon, so from now on it may not be made anew.
+// After the first commit the store may hold acknowledged data, so it must never be recreated.
 void environment::note_whole() try {
   const std::lock_guard guard(noting_);
   if (noted_whole_) return;
@@ -358,7 +358,7 @@ void environment::note_whole() try {
   throw;
 }
 
-// What goes wrong here leaves the file marked as open: then a copy of it is checked before it is used, and nothing else.
+// A failure leaves the file marked as open. The only effect is that a copy of it is verified before use.
 void environment::mark_closed() noexcept {
   if (!marked_open_ || broken_) return;
   MDB_txn* writer = nullptr;
@@ -384,8 +384,8 @@ std::uint64_t environment::used_bytes() const noexcept {
   return (info.me_last_pgno + 1) * page_bytes_;
 }
 
-// Into blocks that are reserved a commit may go whatever the disk has left; one that begins there and ends beyond takes its rest from
-// the reserve. Asking the disk takes about half a microsecond, against hundreds for the commit itself.
+// A commit may use preallocated blocks regardless of free space; any excess comes from the reserve. The free space query takes about half a
+// microsecond, against hundreds for the commit.
 void environment::require_disk_space() const {
   if (options_.reserve_bytes == 0 || ahead_->bytes_ahead(used_bytes()) > 0) return;
   if (const auto available = disk_bytes_free(directory_file_.get()); available < options_.reserve_bytes)

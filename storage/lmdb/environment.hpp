@@ -1,6 +1,6 @@
 // One open LMDB environment: its tables, its pool of read transactions, its guards. Private to storage/lmdb.
 //
-// Threads: readers from any thread; one writer at a time, which LMDB's own mutex holds to.
+// Threads: readers from any thread; one writer at a time, which LMDB's own mutex enforces.
 #pragma once
 
 #include <lmdb.h>
@@ -35,13 +35,13 @@ class environment {
   MDB_txn* take_reader();
   void give_back_reader(MDB_txn* reader) noexcept;
 
-  /// What LMDB's list of tables has under this name, as the reader sees it. Of a table: where its pages are.
+  /// The entry for this name in LMDB's main database, as `reader` sees it. For a table, it locates the table's pages.
   std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
   int file() const noexcept { return file_; }
   std::size_t page_bytes() const noexcept { return page_bytes_; }
 
-  /// Throws std::logic_error where this thread writes already: LMDB would wait for itself for ever. Throws storage_error where what
-  /// is there is in doubt, or opened for reading only.
+  /// Throws std::logic_error if this thread already has a write transaction, since LMDB would deadlock. Throws storage_error if the data
+  /// are in doubt or opened read-only.
   MDB_txn* begin_write();
   /// Ends it either way. Throws storage_error.
   void commit(MDB_txn* writer, bool changed);
@@ -91,10 +91,10 @@ class environment {
   std::atomic<std::thread::id> writing_{};  // the thread that has a write transaction open
   std::atomic<bool> broken_ = false;        // a write or a sync failed: what is on disk is not known until it is opened again
   std::atomic<bool> near_limit_ = false;
-  std::atomic<bool> in_doubt_ = false;  // what is there may not be whole: nobody writes before accept()
+  std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent: no writes before accept()
   std::atomic<bool> marked_open_ = false;
 
-  std::mutex noting_;  // one notes that the directory is whole
+  std::mutex noting_;  // serializes marking the directory as complete
   std::atomic<bool> noted_whole_ = false;
 };
 

@@ -1,4 +1,4 @@
-// The storage port on LMDB's transactions and cursors. What is open and guarded: environment.
+// The storage port on LMDB's transactions and cursors. environment.hpp has the handles and guards.
 #include "storage/lmdb/lmdb_store.hpp"
 
 #include <array>
@@ -77,8 +77,7 @@ std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, t
   MDB_val v{};
   const int rc = mdb_get(txn, env.dbi(t), &k, &v);
   if (rc == MDB_NOTFOUND) {
-    // An entry whose key was damaged is found no more, as if it had never been. It stands where it stood, mostly: so what is missing is
-    // believed only between two sound neighbours.
+    // An entry with a corrupt key looks missing, but usually keeps its position. So a miss is trusted only if both neighbours are intact.
     lmdb_cursor near(txn, env, t);
     if (near.seek(key)) (void)near.value();
     if (near.prev()) (void)near.value();
@@ -97,8 +96,8 @@ struct open_cursors {
   std::vector<writing_cursor*> all;
 };
 
-// Keeps copies of where it stands (the value unchecked: a value that is only erased need not be readable), so that scanning and changing go
-// together: after a change it finds its place again by key.
+// Copies its current entry, so that scans and changes can interleave: after a change it seeks its key again. The value is not verified,
+// since it need not be readable to be erased.
 class writing_cursor final : public lmdb_cursor {
  public:
   writing_cursor(MDB_txn* txn, const environment& env, table t, open_cursors& owner) : lmdb_cursor(txn, env, t), owner_(&owner) {
@@ -214,8 +213,7 @@ class lmdb_transaction final : public transaction {
     if (rc != 0 && failed_ == 0) failed_ = rc;
     check(rc, doing);
   }
-  // One cursor a table: it stands where the last change was, which is where the next one is, mostly, as they come sorted. Then the tree
-  // is not searched again from its root.
+  // One cursor per table. Changes arrive sorted, so the next one is usually near the cursor and needs no search from the root.
   MDB_cursor* writer_of(table t) {
     auto& at = writers_[static_cast<std::size_t>(t)];
     if (at == nullptr) check(mdb_cursor_open(live(), env_.dbi(t), &at), "open a cursor");

@@ -50,19 +50,19 @@ tree tree_at(std::string_view bytes, std::size_t at) {
           .root = number_at<std::uint64_t>(bytes, at + 40)};
 }
 
-// Whether the page says of itself that it is this one, and of this kind.
+// Whether the page header has this number and kind.
 bool is_page(std::string_view page, std::uint64_t number, std::uint16_t kind) {
   return number_at<std::uint64_t>(page, 0) == number && (number_at<std::uint16_t>(page, 10) & kinds) == kind;
 }
 
-// How many nodes the page says it has; nothing where that cannot be.
+// The node count from the page header; nullopt if it is invalid.
 std::optional<std::size_t> nodes_of(std::string_view page) {
   const auto lower = number_at<std::uint16_t>(page, 12), upper = number_at<std::uint16_t>(page, 14);
   if (lower <= header_bytes || lower % 2 != 0 || lower > upper || upper > page.size()) return std::nullopt;
   return (lower - header_bytes) / 2;
 }
 
-// A node of a page: what it says of itself, within the page.
+// A parsed node, checked to lie within its page.
 struct node {
   std::string_view key;
   std::uint64_t child = 0;  ///< of a branch page
@@ -138,7 +138,7 @@ class checker {
     std::string name;
     std::optional<table> of;
     const tree* told = nullptr;
-    bool numbers = false;  // its keys are
+    bool numbers = false;  // its keys are numbers
     tree found;
     bool sound = true;
   };
@@ -176,7 +176,7 @@ class checker {
     return first->transaction < second->transaction ? *second : *first;
   }
 
-  // Reads a page that nothing has led to yet. False: it is a fault, which has been told.
+  // Reads a page that must not have been visited yet. Returns false after reporting an error.
   bool take_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!claim(w, page)) return false;
     if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into))
@@ -355,7 +355,7 @@ class table_scrub {
  public:
   table_scrub(const pages_of_snapshot& pages, table t, scrubbed& found) : pages_(pages), table_(t), found_(found) {}
 
-  /// Looks at the leaf page that has the keys from `from` on, and moves it to where they end. False: the table ends there.
+  /// Checks the leaf page with the keys from `from`, and advances `from` to its end. Returns false at the end of the table.
   bool next_leaf(std::string& from) {
     const auto note = pages_.tree_of(table_);
     if (!note || note->size() != tree_bytes) throw storage_error(storage_errc::corrupt, "The list of tables is damaged; restore a backup.");
@@ -370,7 +370,7 @@ class table_scrub {
   }
 
  private:
-  // Of what lies below a page: from the first on, and before the second. None: to the table's end.
+  // The half-open key range of a subtree. Without an end, it extends to the end of the table.
   struct range {
     std::string from;
     std::optional<std::string> to;
@@ -382,7 +382,7 @@ class table_scrub {
   }
   static std::string number(std::uint64_t page) { return "page " + std::to_string(page); }
 
-  // Its nodes; nothing where the page is damaged, which is told.
+  // Returns the node count, or reports a damaged page and returns nullopt.
   std::optional<std::size_t> read_page(std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!read_file(pages_.file, page * pages_.page_bytes, pages_.page_bytes, into))
       return damaged(number(page), "it cannot be read from the disk"), std::nullopt;
@@ -392,8 +392,8 @@ class table_scrub {
     return count;
   }
 
-  // To the page below that has `key`. Nothing has a checksum there, but all keys have their order: where one is not in its place, others
-  // would be passed over in silence.
+  // Descends to the child that has `key`. Branch pages have no checksum, so the key order is checked: a misplaced key would silently skip
+  // others.
   std::optional<std::uint64_t> step_down(std::uint64_t page, std::string_view key, range& keys) {
     std::string bytes;
     const auto count = read_page(page, branch_page, bytes);
@@ -417,7 +417,7 @@ class table_scrub {
     const auto count = read_page(page, leaf_page, bytes);
     for (std::size_t i = 0; i < count.value_or(0); ++i) {
       const auto n = node_at(bytes, i, true);
-      // What was in another page at the last look, and has been looked at there.
+      // Skips entries that the previous step checked in another page.
       if (n && keys.from < from && n->key < from) continue;
       if (!n || (n->flags & ~big_data) != 0)
         damaged("entry " + std::to_string(i) + " of " + number(page), "its header is invalid");

@@ -1,8 +1,7 @@
-// Whether the pages of an LMDB file fit together, looked at without LMDB: all at once while nobody writes, or as a scrub.
+// Checks the page structure of an LMDB file without using LMDB: either offline in one pass, or as a scrub.
 //
-// Problem: LMDB trusts its pages. A cut file, a zeroed page or a spoilt number in one leads it behind the file's end, round in circles, or
-// to a failed assertion. Solution: the pages of data that may be damaged are looked at first, with bounds on everything:
-// each page is read by pread. What has no fault here, LMDB can read to its end.
+// LMDB trusts its pages. A truncated file, a zeroed page or a corrupt number can make it read past the end, loop forever, or fail an
+// assertion. So suspect data are first read with pread and fully bounds-checked. LMDB can read all data that pass this check.
 //
 // Memory of check_pages: a bit for each page of the file, and a page for each level of a tree, of which there are 32 at most.
 //
@@ -45,35 +44,34 @@ page_report check_pages(const std::filesystem::path& data_file);
 // For offline work (app/commands/offline.cpp), before LMDB opens the file: `verify` reports what is damaged, `restore` goes on with what it
 // needs and can read, and a file in doubt is not served.
 
-/// Nothing where there is no data file, or an empty one: opening the store says why. Throws storage_error: locked (a process writes to the
-/// directory), and what check_pages throws.
+/// Returns nullopt if the data file is missing or empty; opening the store then reports the cause. Throws storage_error: locked (a process
+/// is writing to the directory), and the errors of check_pages.
 std::optional<page_report> look_at_pages(const std::filesystem::path& directory);
 
-/// The report of `verify` on pages that are not sound: their faults, and what can still be restored. Nothing else was looked at.
+/// The `verify` report for damaged pages: the errors, and what can still be restored. No other checks have run.
 verify_report report_of(const page_report& pages);
 
-/// Before a restore from `backup`. Only the journal and what tells of it have to be sound; and of a damaged journal, what lies
-/// before the damage, where the target is an offset there. Throws storage_error (corrupt) otherwise, with the place, and with the
-/// last offset that can be restored where there is one. Returns whether the pages are also fit to copy.
+/// Checks `backup` before a restore. Only the journal and its metadata must be intact; if the target is an offset, the journal may be
+/// damaged after it. Otherwise throws storage_error (corrupt) with the location and, if there is one, the last restorable offset. Returns
+/// whether the pages can also be copied as they are.
 bool require_readable(const std::filesystem::path& backup, const restore_target& target);
 
-/// Where the store of `directory` is open, locked, and in doubt (store::doubt): before anything of it is read. Throws storage_error
-/// (corrupt), with the first fault, where its pages are not sound.
+/// Call before the first read from a store that is open, locked and in doubt (store::doubt). Throws storage_error (corrupt) with the first
+/// error if its pages are damaged.
 void require_sound_pages(const std::filesystem::path& directory, const std::string& doubt);
 
-/// The file as one snapshot has it, which lives meanwhile.
+/// The file as seen by one snapshot, which must stay open meanwhile.
 struct pages_of_snapshot {
   int file = -1;
   std::size_t page_bytes = 0;
   std::function<std::optional<std::string_view>(table)> tree_of;  ///< what LMDB's list of tables has for it
 };
 
-/// store::scrub of a file that is in use: one leaf page after the other, in the order of the keys, each value against its checksum.
+/// Implements store::scrub for a file in use: visits the leaf pages in key order and verifies each value's checksum.
 ///
-/// Problem: damage is to be found before a reader needs the value, and LMDB trusts its pages: a walk over all of them by its cursors
-/// comes to each spoilt number, and some of those end the process. It also maps what it reads, which an idle node does not give back.
-/// Solution: pages are read from the file, without LMDB. A page that is damaged costs what lies below it, and the walk goes on where the
-/// page before said that it ends: always behind where it was.
+/// Reads the file directly. An LMDB cursor would follow corrupt numbers, which can kill the process, and would map pages that an idle node
+/// does not release. A damaged page is skipped with its subtree. The scan resumes at the bound that the previous page gave, so it always
+/// advances.
 scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes);
 
 }  // namespace crema::storage

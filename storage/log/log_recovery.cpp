@@ -38,7 +38,7 @@ class segment_bytes {
  public:
   explicit segment_bytes(const fs::path& path) : file(path, segment_file::use::read), size(file.size()) {}
 
-  /// Nothing where no entry begins at this offset, or one that is not whole. Its payload dies with the next call.
+  /// Returns nullopt unless a complete entry starts at this offset. The payload is valid until the next call.
   std::optional<stored_entry> whole_entry(const segment_head& in, std::uint64_t at) {
     const auto head = decode_entry_head(bytes_at(at, entry_head_bytes), in, at);
     if (!head || at + entry_head_bytes + head->stored_bytes > size) return std::nullopt;
@@ -76,8 +76,8 @@ std::optional<entry_head> first_entry_of(const found_segment& segment) try {
   return head;
 } catch (const storage_error&) { return std::nullopt; }
 
-// The first of the segments from which on every entry behind `upto` comes; 0 where nothing tells. Reads no more than the first entry of
-// the last ones: it was written when everything before it was durable, and what is older than it has a lower index.
+// The first segment that is needed to read all entries after `upto`; 0 if unknown. Reads only the first entry of the newest segments: it
+// was written after all earlier entries were durable, and those have lower indexes.
 std::size_t first_behind(const std::vector<found_segment>& segments, last_indexes upto) {
   for (auto n = segments.size(); n-- > 0 && !upto.empty();) {
     const auto first = first_entry_of(segments[n]);
@@ -90,7 +90,7 @@ std::size_t first_behind(const std::vector<found_segment>& segments, last_indexe
   return 0;
 }
 
-// What open_log throws for a log that is damaged before its end, with the place of what is lost.
+// Thrown by open_log for corruption before the end of the log. Has its location.
 struct log_damaged : storage_error {
   log_damaged(const log_place& place, const std::string& what) : storage_error(storage_errc::corrupt, what), at(place) {}
   log_place at;
@@ -101,10 +101,10 @@ struct log_damaged : storage_error {
                             with_program_name(". 'crema verify --repair' says what could be kept; else restore a backup."));
 }
 
-// Reads a log that is not written to, segment by segment, and tells its end from damage.
+// Reads a log without a writer, segment by segment, and distinguishes its end from corruption.
 class recovery {
  public:
-  /// `passes_over`: it goes on behind what is damaged, where that is all in `applied`.
+  /// `passes_over`: skips corruption that lies entirely within `applied`.
   recovery(const fs::path& directory, const last_indexes& applied, const log_visitor& visit, bool passes_over)
       : found_(list_segments(directory)), applied_(applied), visit_(visit), passes_over_(passes_over) {
     if (found_.empty())
@@ -158,7 +158,7 @@ class recovery {
     }
   }
 
-  // What should stand before it was durable when it was written, and is applied.
+  // Whether the preceding entries were durable when this one was written, and are applied.
   bool follows_applied(const entry_head& head) const {
     const auto has = applied_.find(head.shard);
     return passes_over_ && head.kind == entry_kind::changes && head.synced > log_.end && has != applied_.end() &&
@@ -210,8 +210,8 @@ class recovery {
               "where entry " + std::to_string(head.index) + " follows entry " + std::to_string(there->second));
   }
 
-  // An entry behind the end. It may have been on its way when the power went; but where the log was durable beyond its end when this was
-  // written, what should stand there is damaged.
+  // Checks an entry after the end of the log. It may have been in flight during a power failure. But if it shows that the log was durable
+  // beyond that end, the log is corrupt.
   void look_at_stray(const entry_head& head) {
     if (head.synced > log_.end)
       damaged(path_of(log_.end.segment), log_.end,
@@ -229,16 +229,16 @@ class recovery {
   last_indexes last_index_;
 };
 
-// Entries of a log that is written to meanwhile, one after the other.
+// Reads entries sequentially from a log that is being written.
 //
-// Nothing keeps the log from using a segment again that is being read: a slow reader would fill the disk. Every entry says where it stands
-// and is checked, and the first one of a segment says where the one before ended; so what was overwritten is noticed, and never told.
+// A segment may be recycled while it is read; pinning it would let a slow reader fill the disk. Each entry's checksum covers its position,
+// and a segment's first entry records where the previous segment ended. So overwritten data are detected and never returned.
 class entry_reader {
  public:
   /// From the beginning of the first of these segments up to `end`, where the log was durable.
   entry_reader(std::vector<found_segment> segments, const log_place& end) : segments_(std::move(segments)), end_(end) {}
 
-  /// Its payload dies with the next call. Nothing: that was all. Throws storage_error (corrupt, io).
+  /// The payload is valid until the next call. Returns nullopt at the end. Throws storage_error (corrupt, io).
   std::optional<log_entry> next() {
     const auto found = find_next();
     if (!found) return std::nullopt;

@@ -1,5 +1,5 @@
-// A log as it is read back: to its end, which is told from damage; beside its writer; and for a repair. Private to storage/log and
-// storage/logged.
+// Reads the log back: for recovery, which distinguishes the end from corruption; concurrently with the writer; and for a repair. Private to
+// storage/log and storage/logged.
 #pragma once
 
 #include <cstdint>
@@ -24,38 +24,37 @@ struct recovered_log {
   std::uint64_t id = 0;
   std::vector<recovered_segment> segments;  ///< at least one
   log_place end;                            ///< where the next entry goes; in the last segment that has one, or the first
-  log_place surely_durable;                 ///< what is behind it may be in the system's memory only
+  log_place surely_durable;                 ///< later data may be only in the page cache
   bool stale_behind_end = false;            ///< entries were written behind the end that never were durable
   latest_notes notes;
 };
 
-/// Reads the log for open_log, and throws what that does.
+/// Reads the log for open_log, and throws the same errors.
 recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
-/// Visits what recover_log does, and throws nothing for damage: where what is damaged is applied, it goes on behind it, else it ends.
+/// Visits the same entries as recover_log, but does not throw on corruption: skips it if it is already applied, and otherwise stops.
 void visit_behind_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
-/// Of a log that is written to meanwhile: visits the entries of the shard from index `from` on, but no notes, up to `end`, where it was
-/// durable. Returns the last index, or `from` - 1; nothing where there is a gap, or a segment was used again (`is_there` says no more).
-/// Throws storage_error (corrupt, io), and what `visit` throws.
+/// Reads a log that is being written. Visits the shard's entries, without notes, from index `from` to the durable position `end`. Returns
+/// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false). Throws
+/// storage_error (corrupt, io) and exceptions from `visit`.
 std::optional<std::uint64_t> read_shard(std::vector<found_segment> segments, const log_place& end, std::uint16_t shard, std::uint64_t from,
                                         const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit);
 
-// For `crema verify --repair`, with no node running on the directory. A log that is damaged before its end is cut there: what comes behind
-// cannot be applied, as what is between is lost.
+// For `crema verify --repair`; no node may be running on the directory. A corrupt log is truncated at the corruption, because later entries
+// cannot be applied without the lost ones.
 
 struct log_damage {
-  std::string what;  ///< with the place; empty: the log is sound
-  log_place at;      ///< everything from here on would go
+  std::string what;  ///< includes the location; empty: the log is intact
+  log_place at;      ///< the truncation point
 };
 
-/// What open_log would find behind `applied`. Visits the entries that would be kept (`kept`), then those behind the damage that can still
-/// be read (`lost`). Throws storage_error: io, format; corrupt where there is no segment at all.
+/// Finds the corruption that open_log would hit after `applied`. Visits the entries that would be kept (`kept`), then the readable entries
+/// after the corruption (`lost`). Throws storage_error: io, format, corrupt (no segment exists).
 log_damage find_damage(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& kept,
                        const log_visitor& lost);
 
-/// Copies the segments at the damage and behind it into `aside`. Throws storage_error: unsupported (`aside` holds something already), full,
-/// io.
+/// Copies the corrupt segment and all later ones into `aside`. Throws storage_error: unsupported (`aside` is not empty), full, io.
 void put_aside(const std::filesystem::path& directory, const log_damage& damage, const std::filesystem::path& aside);
 
 /// A crash on the way leaves the log damaged, or cut. Throws storage_error (io).

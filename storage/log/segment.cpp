@@ -21,7 +21,7 @@ constexpr std::string_view extension = ".log";
 constexpr std::size_t name_digits = 16;
 constexpr std::string_view magic = "CREMALOG";
 constexpr std::uint64_t version = 1;
-// Behind the lowest bit stands the kind.
+// The bits above the lowest hold the entry kind.
 constexpr std::uint16_t compressed_flag = 1, flags_end = 6;
 
 // Little endian, as every machine that we build for is.
@@ -79,7 +79,7 @@ std::optional<entry_head> decode_entry_head(std::string_view bytes, const segmen
   std::uint64_t check = 0;
   take(bytes.data(), head.stored_bytes, head.shard, flags, head.term, head.index, head.synced.segment, head.synced.offset,
        head.payload_check, check);
-  if (head.index == 0 || flags >= flags_end) return std::nullopt;  // most of what is not one is told from it without its check
+  if (head.index == 0 || flags >= flags_end) return std::nullopt;  // rejects most garbage without the checksum
   if (check != check_of_entry(bytes.data(), in, offset)) return std::nullopt;
   head.compressed = (flags & compressed_flag) != 0;
   head.kind = static_cast<entry_kind>(flags >> 1U);
@@ -124,7 +124,7 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
     if (n < 0) refuse("write", errno);
     auto done = static_cast<std::size_t>(n);
     from += done;
-    // A write may end early: it goes on behind the pieces that are written, within the first one that is not.
+    // After a short write, resume within the first incomplete piece.
     for (; left != parts.end() && done >= left->iov_len; ++left) done -= left->iov_len;
     if (done > 0) *left = {static_cast<char*>(left->iov_base) + done, left->iov_len - done};
   }

@@ -1,8 +1,6 @@
-// One file of the log: its head, the heads of its entries, its name, and the open file. Private to storage/log.
-// FROZEN: docs/formats/log.md.
+// One log file: its header, entry headers, name and file handle. Private to storage/log. FROZEN: docs/formats/log.md.
 //
-// Every head carries a check that covers where it stands, so that nothing is taken for an entry that is left of an earlier use of the
-// file, or that was copied to another place.
+// Each header's checksum covers its position. So stale data in a recycled file, or misplaced data, are never mistaken for an entry.
 #pragma once
 
 #include <fcntl.h>
@@ -29,13 +27,13 @@ struct log_place {
 };
 
 struct segment_head {
-  std::uint64_t log_id = 0;  ///< random; of all segments of a log the same
+  std::uint64_t log_id = 0;  ///< random; the same in all segments of a log
   std::uint64_t number = 0;
 };
 inline constexpr std::size_t segment_head_bytes = 40;
 
 std::array<char, segment_head_bytes> encode_segment_head(const segment_head& head) noexcept;
-/// Nothing where it is not one. Throws storage_error (format) for a version that this program does not know.
+/// Returns nullopt if the bytes are not a segment header. Throws storage_error (format) for an unknown version.
 std::optional<segment_head> decode_segment_head(std::string_view bytes);
 
 struct entry_head {
@@ -56,7 +54,7 @@ std::optional<entry_head> decode_entry_head(std::string_view bytes, const segmen
 
 std::uint64_t payload_check_of(std::string_view stored) noexcept;
 
-/// Of an entry in the file, with what fills it up to the next one.
+/// The size of an entry in the file, including padding.
 constexpr std::uint64_t entry_bytes(std::uint64_t stored_bytes) noexcept {
   return (entry_head_bytes + stored_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
 }
@@ -69,7 +67,7 @@ struct latest_note {
 using latest_notes = std::map<std::uint16_t, latest_note>;
 void remember(latest_notes& notes, const log_entry& entry);
 
-/// An open segment. Threads: as its owner says.
+/// An open segment. The owner synchronizes access.
 class segment_file {
  public:
   enum class use { read = O_RDONLY, write = O_RDWR, make = O_RDWR | O_CREAT | O_TRUNC };  ///< as flags of open(2)
@@ -79,9 +77,9 @@ class segment_file {
   const std::filesystem::path& path() const noexcept { return path_; }
   std::uint64_t size() const;
 
-  /// Of what the file has from there, at most so many bytes.
+  /// Reads at most `bytes_max` bytes at offset `from`.
   std::string read(std::uint64_t from, std::uint64_t bytes_max) const;
-  /// All of the pieces, one behind the other.
+  /// Writes all pieces consecutively.
   void write(std::uint64_t from, std::vector<std::string_view> pieces);
   void write_zeros(std::uint64_t from, std::uint64_t to);
   /// fdatasync: the bytes and the length of the file.
@@ -104,7 +102,7 @@ struct found_segment {
 /// In the order of their numbers.
 std::vector<found_segment> list_segments(const std::filesystem::path& directory);
 
-/// What stands at the head of a segment. Throws storage_error: corrupt (it is not one, or not the one that its name says), format.
+/// Reads a segment's header. Throws storage_error: corrupt (invalid, or does not match the file name), format.
 segment_head head_of(const segment_file& file, std::uint64_t number);
 
 }  // namespace crema::storage

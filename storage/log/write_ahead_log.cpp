@@ -55,11 +55,10 @@ std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segm
   return std::make_unique<segment_file>(path, segment_file::use::write);
 }
 
-// Segments that are ready before they are needed: their blocks are written, their head is synced, their name is durable.
+// Prepares segments in advance: blocks written, header synced, name durable.
 //
-// Problem: to make a file, fill it and make its name durable takes as long as many commits. Solution: a thread of its own does it ahead,
-// from a segment that is not needed any more where there is one, else with zeros. Names become durable one after the other, in the order
-// in which they are used, so that no crash leaves a gap.
+// That takes as long as many commits, so a background thread does it. It recycles a released segment if there is one, and otherwise writes
+// zeros. Names become durable in the order of use, so a crash leaves no gap.
 class segment_supply {
  public:
   /// `next`: the number of the first segment that it makes. `ready`: one that is there already, number `next - 1`, or null.
@@ -181,7 +180,7 @@ class segment_supply {
     if (failure) std::rethrow_exception(failure);
   }
 
-  // One may still be there that was to go. Were a later one to go, the log would have a gap.
+  // A segment may have failed to be removed. Removing a later one would leave a gap in the log.
   void keep_spent() noexcept {
     spent_.clear();
     keeps_spent_ = true;
@@ -204,14 +203,14 @@ class segment_supply {
   std::unique_ptr<segment_file> ready_;
   std::uint64_t next_;          // of the one that is made next
   std::deque<fs::path> spent_;  // oldest first
-  bool keeps_spent_ = false;    // one could not be let go of: from now on they stay until the log is opened again
+  bool keeps_spent_ = false;    // a removal failed: all stay until the log is reopened
   bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
   bool try_again_ = true;       // no try has failed since the last look for room
   bool stopping_ = false;
   std::thread thread_;
 };
 
-// What a broken log is asked for is refused, and so is what one that is only read cannot do.
+// Refuses operations after a failure, and writes if it is read-only.
 class segmented_log final : public write_ahead_log {
  public:
   segmented_log(fs::path directory, const log_options& options, recovered_log recovered, last_indexes applied)
@@ -298,7 +297,7 @@ class segmented_log final : public write_ahead_log {
     remove_file(directory_ / unfinished_segment);
     const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == end_.segment; });
     file_ = open_segment(current->number);
-    // What never was durable must not come to stand behind a new entry.
+    // Stale entries that never were durable must not follow a new entry.
     if (stale_behind_end) file_->write_zeros(end_.offset, file_->size());
     write_again(surely_durable.segment == end_.segment ? surely_durable.offset : segment_head_bytes);
     std::unique_ptr<segment_file> ready;
@@ -313,8 +312,8 @@ class segmented_log final : public write_ahead_log {
     supply_.emplace(directory_, id_, end_.segment + (ready ? 2 : 1), std::move(ready), options_);
   }
 
-  // A process that was killed between write and sync left what was read in the system's memory only. Written once more, as after a sync
-  // that failed the system may take it for clean and never write it.
+  // If a process was killed between write and sync, the recovered entries may be only in the page cache. They are rewritten, because after
+  // a failed sync the kernel may consider them clean and never write them.
   void write_again(std::uint64_t from) {
     const auto bytes = file_->read(from, end_.offset - from);
     file_->write(from, {bytes});
@@ -377,7 +376,7 @@ class segmented_log final : public write_ahead_log {
 
   void go_to_next_segment() {
     make_durable();
-    let_go();  // where the disk has become full, what is kept becomes the next one
+    let_go();  // on a full disk, a retained segment becomes the next one
     file_ = supply_->take();
     {
       const std::lock_guard guard(mutex_);
@@ -387,7 +386,7 @@ class segmented_log final : public write_ahead_log {
     let_go();
   }
 
-  // What nobody needs goes, the oldest first, but for what is kept.
+  // Drops released segments, oldest first, except the retained ones.
   void let_go() {
     if (!supply_) return;
     const auto missing = options_.kept_leave_bytes - std::min(options_.kept_leave_bytes, bytes_free(directory_));
@@ -407,7 +406,8 @@ class segmented_log final : public write_ahead_log {
     if (!spent.empty()) supply_->give_back(spent);
   }
 
-  // How many of the oldest nobody needs. The one with the last durable entry stays, so that a log which has lost it is told from a new one.
+  // The number of oldest segments that are released. The one with the last durable entry stays, so that its loss cannot look like a new
+  // log.
   std::ptrdiff_t spent_segments() const {
     const auto stays = [this](const auto& s) { return s.number >= durable_.segment || !is_spent(s); };
     return std::find_if(segments_.begin(), segments_.end(), stays) - segments_.begin();

@@ -118,7 +118,7 @@ void flusher::look(bool at_once) {
   }
 }
 
-// What was there before may be freed by this, so that is not done while others wait for the pointer.
+// This may free the old memtables, which must not happen while others wait for the pointer.
 void flusher::set_now(in_memory next) {
   auto made = std::make_shared<const in_memory>(std::move(next));
   const std::lock_guard guard(pointing_);
@@ -137,15 +137,15 @@ bool flusher::put_aside(bool at_once) {
   return true;
 }
 
-// Two memtables that are due take at most half of what memory there is for them. Where the state store has little room left, little is
-// kept in memory, so that what is there always fits.
+// Two full memtables use at most half of their memory budget. If the state store is nearly full, less is kept in memory, so that it always
+// fits.
 std::uint64_t flusher::due_bytes() const noexcept {
   constexpr std::uint64_t least = 64ULL << 10U;
   const auto wanted = std::min(options_.flush_bytes, options_.memory_bytes_max / 4);
   return std::min(wanted, std::max(state_room_.load(std::memory_order_relaxed) / 8, least));
 }
 
-// What memory holds may take twice as much there, with the pages that hold it.
+// Memtable data may need twice their size in the state store's pages.
 shortage flusher::short_of() const noexcept {
   if (const auto missing = state_->short_of(); missing != shortage::none) return missing;
   if (no_room_.load(std::memory_order_relaxed) || 2 * memory_bytes() > state_room_.load(std::memory_order_relaxed))
@@ -241,10 +241,9 @@ void flusher::close(bool without_log) {
   log_->release(the_shard, present->active->published());
 }
 
-// If each commit waited as long as a flush needs for one like it, as much would come as is written down. So a commit waits for a multiple
-// of that time, which grows with what is in memory, and memory settles where both are equal. The multiple at the limit matters little: 8
-// and 24 do as well; with 6, memory reaches the limit where flushes differ (throttle_test). A commit's own size does not count: one that is
-// larger than the others would wait for longer.
+// If each commit waited as long as flushing it takes, the inflow would equal the flush rate. So the delay is a multiple of that time which
+// grows with memory usage, and usage settles where the rates match. The multiple at the limit matters little: 8 and 24 work equally well;
+// with 6, uneven flushes reach the limit (throttle_test). A commit's own size is ignored, so that large commits do not wait longer.
 std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept {
   constexpr double times_at_limit = 16;
   const auto bytes = m.active_bytes + m.flushing_bytes;

@@ -1,7 +1,7 @@
-// What is in memory, and its way into the state store. Private to storage/logged.
+// Owns the memtables and flushes them to the state store. Private to storage/logged.
 //
-// The committing thread puts a memtable aside once it has grown; the flusher's thread writes it down and lets go of it and of its part of
-// the log. A flush that finds no room is tried again when there is some; one that fails otherwise ends all writing.
+// The committing thread rotates the memtable when it is full. The flusher thread writes it out, then releases it and its part of the log. A
+// flush that runs out of space is retried when space is available. Any other failure stops all writes.
 #pragma once
 
 #include <algorithm>
@@ -23,9 +23,9 @@
 
 namespace crema::storage {
 
-/// What a commit finds in memory while a flush is under way.
+/// The memory usage that a commit sees during a flush.
 struct memory_load {
-  std::uint64_t free_bytes = 0;  ///< up to so much nobody waits
+  std::uint64_t free_bytes = 0;  ///< commits are not delayed up to this size
   std::uint64_t bytes_max = 0;
   std::uint64_t active_bytes = 0;    ///< of the memtable that takes commits
   std::uint64_t active_commits = 0;  ///< in it
@@ -33,8 +33,8 @@ struct memory_load {
   std::chrono::nanoseconds flush_time{0};  ///< of the whole flush, as far as is known
 };
 
-/// How long a commit waits where flushes cannot keep up, so that all wait a little and none for a whole flush. Pure.
-/// Nothing: until there is less than `bytes_max`.
+/// Backpressure: the delay of a commit when flushes fall behind, so that each commit waits briefly and none waits for a whole flush.
+/// Returns nullopt to wait until usage is below `bytes_max`. Pure.
 std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept;
 
 /// The memtable that takes commits, and the one that is being flushed.
@@ -46,7 +46,7 @@ struct in_memory {
   std::uint64_t bytes() const noexcept { return active->bytes() + (flushing ? flushing->bytes() : 0); }
 };
 
-/// One transaction with all changes, and the place to which they bring the store. Throws storage_error.
+/// Writes all changes and the resulting log position in one transaction. Throws storage_error.
 void write_down(store& into, const layer& what, const state_place& place);
 
 class flusher {
@@ -67,26 +67,24 @@ class flusher {
   std::chrono::nanoseconds commits_waited() const noexcept { return std::chrono::nanoseconds(waited_ns_.load(std::memory_order_relaxed)); }
   /// Since this was opened. Any thread.
   std::uint64_t flushed_bytes() const noexcept { return flushed_bytes_.load(std::memory_order_relaxed); }
-  /// The flushed_bytes() beyond which a snapshot expires that begins now.
-  /// One flush, or two in a row, end none that has only just begun.
+  /// The flushed_bytes() value beyond which a snapshot taken now expires. One or two consecutive flushes never expire a new snapshot.
   std::uint64_t expiry_from_now() const noexcept {
     return flushed_bytes() + std::max(options_.snapshot_bytes_max, 2 * options_.memory_bytes_max);
   }
-  /// What the state store lacks for what is in memory. Any thread.
+  /// The resource that the state store lacks to hold the memtables, if any. Thread-safe.
   shortage short_of() const noexcept;
 
   /// Before a commit: waits where memory is short. Throws storage_error: io (a flush failed), full.
   void wait_for_memory();
-  /// Before the first commit is answered: notes in the state store that the log has something that it does not have. Throws storage_error.
+  /// Marks the state store as depending on the log. Call before the first commit is acknowledged. Throws storage_error.
   void note_open();
-  /// A commit that is durable: from now on readers see its changes.
+  /// Publishes the changes of a durable commit to readers.
   void take(std::uint64_t number, std::string_view changes);
-  /// Begins a flush where it is time, or where `at_once`: then no memory is kept for the next memtable either. Any thread.
+  /// Starts a flush if one is due. `at_once` forces it, and keeps no memory for the next memtable. Thread-safe.
   void look(bool at_once = false);
-  /// There may be room again.
+  /// Retries a flush that ran out of space.
   void try_again() noexcept;
-  /// Writes everything to the state store, and notes there whether the log is not needed any more. No commit may come any more. Throws
-  /// storage_error.
+  /// Flushes everything, and records whether the log is still needed. No commit may follow. Throws storage_error.
   void close(bool without_log);
 
  private:
@@ -107,26 +105,26 @@ class flusher {
   const std::shared_ptr<write_ahead_log> log_;
   const std::uint64_t log_id_;
   const logged_options options_;
-  // Held while the pointer is copied, no longer. Not an atomic one: that of this C++ library has a data race.
+  // Held only to copy the pointer. This standard library's atomic shared_ptr has a data race.
   mutable std::mutex pointing_;
   std::shared_ptr<const in_memory> now_;
   std::atomic<std::uint64_t> memory_bytes_{0};
   std::atomic<std::uint64_t> flushed_bytes_{0};
   std::atomic<std::int64_t> waited_ns_{0};
-  std::atomic<bool> no_room_{false};                          // the last flush found none
+  std::atomic<bool> no_room_{false};                          // the last flush ran out of space
   std::atomic<std::uint64_t> state_room_{~std::uint64_t{0}};  // bytes that the state store may still grow by, when it was last asked
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_
 
-  std::mutex changing_;                                                // one puts changes into the active memtable, or puts it aside
+  std::mutex changing_;                                                // guards inserts into the active memtable, and its rotation
   std::shared_ptr<chunk_pool> pool_ = std::make_shared<chunk_pool>();  // under changing_
   std::mutex mutex_;
   std::condition_variable changed_;
   bool stopping_ = false;
-  // Of the flush under way, and of the last one. Not a node's time: they measure the disk, and nothing but a wait depends on them.
+  // Timing of the current and the last flush. Real time rather than the node's clock: it measures the disk, and affects only delays.
   std::chrono::steady_clock::time_point flush_began_;
   std::chrono::nanoseconds last_flush_{0};
-  std::string failure_;  // of a flush, other than for want of room: there will be no other one
+  std::string failure_;  // a flush error other than lack of space; flushing has stopped
   std::thread thread_;
 };
 

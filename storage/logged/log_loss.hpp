@@ -1,4 +1,4 @@
-// What a damaged log means for the data beside it, and how they are made whole again without what is lost.
+// Determines which data a corrupt log has lost, and makes the rest consistent again.
 //
 // Called by `crema verify --repair`, with no node running on the directory.
 #pragma once
@@ -21,13 +21,13 @@ struct log_loss {
   bool state_is_ahead = false;        ///< the state store has everything up to the damage and beyond
 };
 
-/// Nothing where the log is sound, or is not needed. `state`: the store beside the log, without it. Throws storage_error.
+/// Returns nullopt if the log is intact or not needed. `state`: the state store, opened without the log. Throws storage_error.
 std::optional<log_loss> find_loss(const store& state, const std::filesystem::path& log_directory);
 
-/// Cuts the log at the damage. What was there lies in `aside` then. Throws storage_error: full, io.
+/// Truncates the log at the corruption, and saves the affected segments in `aside`. Throws storage_error: full, io.
 void accept_loss(store& state, const std::filesystem::path& log_directory, const log_loss& loss, const std::filesystem::path& aside);
 
-/// For people.
+/// A description for the operator.
 std::string to_text(const log_loss& loss);
 
 }  // namespace crema::storage

@@ -24,8 +24,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view place_key = "place", term_start_prefix = "replica.term.";  // FROZEN
 
-// How long a snapshot may be read. For as long as it lives, memtables stay in memory and pages of the state store are not used again. So
-// it is measured by what was flushed since it began, not by a clock.
+// Limits a snapshot's lifetime. A snapshot pins memtables and state store pages, so its age is measured in flushed bytes, not time.
 struct snapshot_age {
   void check() const {
     if (memory.flushed_bytes() > expiry) expire();
@@ -98,7 +97,7 @@ class merged_snapshot final : public snapshot {
   std::unique_ptr<snapshot> below_;
 };
 
-// Of a node that stands alone: what is in its log is committed.
+// The commit order of a standalone node: every log entry is committed.
 class own_order final : public commit_order {
  public:
   own_order(write_ahead_log& log, flusher& memory, bool skips_log)
@@ -227,8 +226,8 @@ class logged_transaction final : public transaction {
   mutable std::unique_ptr<snapshot> below_;
 };
 
-// A copy of the state store says of which log it is and up to which entry, and that it needs none: whatever log comes to lie beside it is
-// not its own. Once another writer commits to it, it says so no more, and is no copy.
+// A copy of the state store records its source log and index, and that it needs no log: any log next to it is unrelated. A commit by
+// another writer removes this mark.
 state_place place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
 
 // Writes what was in memory to a copy that was begun after `over` was taken.
@@ -251,8 +250,8 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 }
 [[noreturn]] void refuse_other_past() { refuse_copy("This backup is ahead of the node: the node's data was reverted to an earlier state"); }
 
-// Data that were put back to an earlier state have the same log, and went on otherwise. So the last commit of the copy has to be this one:
-// what it left is there as it left it.
+// Data that were rolled back keep their log id, but may have diverged. So check that the copy has exactly the changes of this commit, which
+// must be its last.
 bool has_same_past(const snapshot& copy, const layer& last) {
   for (std::size_t i = 0; i < table_count; ++i) {
     const auto t = static_cast<table>(i);
@@ -272,8 +271,7 @@ std::map<std::uint64_t, std::uint64_t> read_term_starts(const snapshot& state) {
   return starts;
 }
 
-// Writes to a copy what came since and is durable now, with about `step_bytes` of it in memory and in one transaction. After each, the copy
-// is as one commit left the store.
+// Applies newer durable commits to a copy, about `step_bytes` per transaction. Each transaction ends at a commit boundary.
 void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id, std::uint64_t step_bytes, const std::stop_token& stop) {
   const auto place = read_place(*copy.read());
   if (!place || place->copy_of != log_id) refuse_copy("This backup was served or changed since it was made, or belongs to other data");
@@ -305,7 +303,7 @@ void bring_forward(store& copy, const write_ahead_log& log, std::uint64_t log_id
 
 class logged_store final : public replica_store {
  public:
-  /// `order`: of a replica's commits; null: this stands alone.
+  /// `order`: of a replica's commits; null: a standalone node.
   logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, std::uint64_t log_id, std::shared_ptr<memtable> active,
                const logged_options& options, commit_order* order)
       : state_(std::move(state)),
@@ -317,7 +315,7 @@ class logged_store final : public replica_store {
         stands_alone_(order == nullptr),
         committing_{stands_alone_ ? own_order_ : *order, memory_} {}
 
-  // What was answered is in the log: what cannot be written now is replayed when this is opened again.
+  // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
     if (options_.log.read_only || !state_->doubt().empty() || (!own_order_.noted() && memory_.now()->active->empty())) return;
     try {
@@ -337,7 +335,7 @@ class logged_store final : public replica_store {
     memory_.look();
   }
 
-  // Has its name once it is whole: the state store as it is, and then what is in memory.
+  // Copies the state store, then the memtables. The copy gets its final name only when it is complete.
   void copy_to(const fs::path& directory, const std::stop_token& stop) const override {
     make_empty_directory(directory);
     std::error_code error;
@@ -385,7 +383,7 @@ class logged_store final : public replica_store {
     } catch (const enough&) { return commits; }
     return {};
   }
-  // What the log keeps goes where the state needs its room.
+  // Retained log segments are deleted when the state needs their space.
   store_usage usage() const override {
     auto all = state_->usage();
     const auto log = log_->usage();
@@ -398,15 +396,15 @@ class logged_store final : public replica_store {
   }
   shortage short_of() const noexcept override { return log_->has_room() ? memory_.short_of() : shortage::disk; }
   void make_room() noexcept override {
-    log_->make_room();  // first: what it keeps may be what the state lacks
+    log_->make_room();  // first: retained segments may hold the space that the state needs
     state_->make_room();
     memory_.try_again();
   }
   std::string doubt() const override { return state_->doubt(); }
   void accept() override { state_->accept(); }
-  // What is in the log is in memory, too, and comes to the state store soon; nobody reads it from the log but a start, which checks it.
+  // The log is not scrubbed: its entries are also in memory and are flushed soon. Only startup replays them, and verifies them.
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
-  // Nothing is under way: what is in memory goes to where it costs none.
+  // The store is idle, so flush the memtables to free their memory.
   void trim() noexcept override {
     if (!options_.log.read_only && state_->doubt().empty()) memory_.look(true);
     state_->trim();
@@ -430,7 +428,7 @@ void require_nothing(const snapshot& state) {
           "This data has no log position, so an earlier crema wrote it; use that one, or start with another --data directory."));
 }
 
-// What the state does not have goes into memory.
+// Replays the entries that the state lacks into a memtable.
 class log_replay {
  public:
   log_replay(const state_place& place, memtable& into) : place_(place), into_(into) {}
@@ -481,7 +479,7 @@ opened_log open_behind(const state_place& place, const fs::path& directory, cons
   return opened;
 }
 
-// The state store learns of a log when something in it is relied upon, so that a directory which is being made stays one until then.
+// The state store records its log only when a commit depends on it, so that an unfinished directory stays unfinished until then.
 opened_log begin_log(const fs::path& directory, std::uint64_t index, const logged_options& options) {
   if (options.log.read_only) return {options.new_log_id, std::make_shared<memtable>(index), no_log()};
   make_log(directory, options.new_log_id, options.log);

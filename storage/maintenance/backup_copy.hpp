@@ -1,4 +1,4 @@
-// The files of a restore that copies: a backup's data files on their way into a new data directory. docs/adr/0110
+// Copies a backup's data files into a new data directory, for a restore by copy. docs/adr/0110
 #pragma once
 
 #include <deque>

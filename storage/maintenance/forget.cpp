@@ -33,7 +33,7 @@ std::string pseudonym(std::uint64_t random) {
   return text;
 }
 
-// In a key it stands by itself: neither "12345|202102" nor "1-2345|202102" is of 2345.
+// Matches only a whole key component: 2345 matches neither "12345|202102" nor "1-2345|202102".
 bool replace_in(std::string& key, const std::string& what, const std::string& by) {
   constexpr std::string_view also_in_numbers = "-_+@";
   const auto is_part = [&](std::size_t at) {
@@ -162,7 +162,7 @@ bool eraser::erase(journal_record& r) const {
   for_each_address(r, [&](address& a) {
     for (const auto& p : persons_) changed = replace_in(a.key, p.text, p.instead) || changed;
   });
-  // It is made of the whole request: trying all phone numbers would find the one that fits.
+  // The fingerprint hashes the whole request, so brute force could recover the phone number.
   if (changed && r.idempotency) r.idempotency->fingerprint = 0;
   if (changed && r.dead_lettered && r.dead_lettered->idempotency) r.dead_lettered->idempotency->fingerprint = 0;
   return changed;

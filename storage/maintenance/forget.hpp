@@ -1,4 +1,4 @@
-// Takes what is personal out of records, on their way into a new directory: docs/adr/0056.
+// Erases personal data from records during a restore: docs/adr/0056.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +14,15 @@ namespace crema::storage {
 
 class eraser {
  public:
-  /// `whom`: an aggregate ("CONTEXT/NUMBER"), or a personal text ("FIELD=TEXT"). `seed`: random. Throws storage_error (format), which says
-  /// what can be meant. `shards`: the numbers of them in which the data are and will be; what a text had placed stays where it is.
+  /// `whom`: aggregates ("CONTEXT/NUMBER") or personal values ("FIELD=TEXT"). `seed`: random. `shards`: the current and future shard
+  /// counts; an aggregate placed by an erased value stays in its shard. Throws storage_error (format), listing the valid choices.
   eraser(const system_declaration& system, const std::vector<std::string>& whom, std::uint64_t seed,
          const std::vector<shard_id>& shards = {});
 
   bool has_work() const noexcept { return !persons_.empty(); }
-  /// Finds what is theirs. Every record has to be looked at before the first is changed.
+  /// Collects the data to erase. Must see every record before the first erase().
   void look(const journal_record& r);
-  /// Throws storage_error (format) where there is nothing of one of them, or a message about one is under way: it would not find its way.
+  /// Throws storage_error (format) if a subject has no data, or has a message in flight, which would become undeliverable.
   void require_found() const;
   std::size_t aggregates() const noexcept { return theirs_.size(); }
   /// False: nothing had to be changed.
@@ -32,9 +32,9 @@ class eraser {
   using aggregate = std::pair<std::uint16_t, std::uint64_t>;
   struct person {
     std::string asked;        ///< as it was given
-    std::string field, text;  ///< whom a text names …
-    std::string instead;      ///< … and what takes its place
-    aggregate is{};           ///< else
+    std::string field, text;  ///< the personal value to erase
+    std::string instead;      ///< its replacement
+    aggregate is{};           ///< set instead if an aggregate was named
     bool found = false;
   };
 
@@ -47,7 +47,7 @@ class eraser {
 
   std::vector<person> persons_;
   std::set<aggregate> theirs_;
-  std::set<message_id> under_way_;  // messages that tell of them
+  std::set<message_id> under_way_;  // in-flight messages about the subjects
 };
 
 }  // namespace crema::storage

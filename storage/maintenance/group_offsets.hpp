@@ -1,7 +1,7 @@
 // Translates the offsets of consumer groups for `restore`.
 //
 // An offset counts the events of one partition. A restore leaves events out, or moves them to other partitions. In each new partition, a
-// group goes on at the first event that it has not read. So it misses none, but it reads again those that lie behind an unread one.
+// group resumes at the first event that it has not read. So it misses none, but it rereads those that follow an unread one.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// How long offline work runs: on how many threads, and who hears of its progress.
+// Options for long-running offline jobs: thread count and progress reporting.
 #pragma once
 
 #include <concepts>

@@ -1,5 +1,5 @@
-// Offline work on a data directory: is everything on disk what the journal says (verify), views made anew, and a backup copied
-// or replayed into an empty directory (restore).
+// Offline maintenance of a data directory: verifying the stored data against the journal, rebuilding views, and restoring a backup into an
+// empty directory by copy or replay.
 //
 // Called by app/commands/offline.cpp (`crema verify`, `crema restore`), with no node running on the store.
 #pragma once
@@ -23,7 +23,7 @@
 
 namespace crema::storage {
 
-/// Data as they lie: one store, or one of each shard.
+/// A data set: a single store, or one store per shard.
 template <class Store>
 struct shard_stores : std::vector<Store*> {
   shard_stores(Store& only) : std::vector<Store*>{&only} {}  // NOLINT(google-explicit-constructor)
@@ -34,8 +34,8 @@ struct shard_stores : std::vector<Store*> {
 using data_source = shard_stores<const store>;
 using data_target = shard_stores<store>;
 
-/// The journals of all shards as one, in the order of their events.
-/// Of several shards, those records that all of them have come to: a message is never there without its sender's record.
+/// Merges the journals of all shards in event order. Stops at the sequence that all shards have reached, so a message never appears without
+/// its sender's record.
 class merged_log {
  public:
   explicit merged_log(const data_source& from);
@@ -44,11 +44,11 @@ class merged_log {
     shard_id shard = 0;
     raw_record raw;
   };
-  /// Its body dies with the next call. Throws as journal_reader does.
+  /// Its body is valid until the next call. Throws as journal_reader does.
   std::optional<entry> next();
-  /// Of its first event, among those of all shards.
+  /// The global offset of the entry's first event.
   std::uint64_t offset_of(const entry& e) const noexcept { return e.raw.sequence * shards_.size() + e.shard; }
-  /// Behind the last one.
+  /// The offset after the last event.
   std::uint64_t end_offset() const noexcept { return end_ * shards_.size(); }
 
  private:
@@ -69,11 +69,11 @@ struct verify_report {
   std::uint64_t records = 0, events = 0, aggregates = 0, rows = 0, view_rows = 0, index_entries = 0, outbox_entries = 0, timers = 0,
                 idempotency_keys = 0, dead_letters = 0;
   std::uint64_t last_offset = 0;          ///< of the last event or bookkeeping record, 0 for an empty journal
-  std::uint64_t view_records_behind = 0;  ///< records that the views had not taken in yet: they do so at the next start
+  std::uint64_t view_records_behind = 0;  ///< records that the views will apply at the next start
   std::chrono::milliseconds elapsed{0};
   std::vector<std::string> faults;  ///< one sentence each, with the place; at most faults_max
   std::uint64_t faults_total = 0;
-  std::string advice;              ///< what mends them, where that is not what mends most
+  std::string advice;              ///< how to repair them, if the usual advice does not apply
   std::vector<std::string> notes;  ///< no faults, but worth knowing: records that were dated by a wrong clock; at most notes_max
   bool readable = true;            ///< false: the file's pages are damaged, and nothing else was looked at; then there are faults
 
@@ -95,17 +95,17 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
 /// The same, then verifies.
 verify_report rebuild_and_verify(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
-/// Before a node goes on from there: where the store has doubts that it is whole (store::doubt), all of it is verified, and accepted
-/// where nothing is at fault. Throws storage_error (corrupt) otherwise.
+/// Call before a node serves the store. If the store is in doubt (store::doubt), verifies all of it, and then accepts it or throws
+/// storage_error (corrupt).
 void check_whole(store& s, const system_declaration& system, const job_options& job = progress_to_stderr);
 
-/// Throws what check_whole throws, of a report that is not clean.
+/// Throws the error of check_whole for a report that is not clean.
 [[noreturn]] void refuse_what_is_not_whole(const std::string& doubt, const verify_report& report);
 
 std::string to_text(const verify_report& report);
 std::string to_json(const verify_report& report);
 
-/// Up to where to restore: all of it where neither is set; at most one is.
+/// The point to restore to. At most one field is set; with neither, everything is restored.
 struct restore_target {
   std::optional<std::uint64_t> sequence;  ///< offset of the last event to keep
   std::optional<timestamp> time;          ///< of the last record to keep
@@ -122,22 +122,22 @@ struct restore_report {
   std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each
 };
 
-/// A target as an offset. A time keeps everything up to the last record that is not later; a clock that ran back by less than a second is
-/// no reason to ask. Reads the whole journal for a time, none of it for an offset.
-/// Throws storage_error (format) for what cannot be meant, with the range that can: an offset that is not in the journal, a time in the
-/// future of `now` or before the first record; and for a time that came more than once, with the offsets among which to choose.
+/// Converts a target to an offset. A time selects the last record at or before it; backward clock steps under a second are tolerated. Reads
+/// the whole journal for a time, and none of it for an offset.
+/// Throws storage_error (format) with the valid range if the offset is not in the journal, or the time is after `now` or before the first
+/// record. For an ambiguous time, the error lists the candidate offsets.
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now);
 
 /// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
                             const job_options& job = progress_to_stderr, eraser* forgets = nullptr, shard_id shards = 0);
 
-/// Replays the journal of `from` into the empty `to`, which may have another number of shards (redistribution.hpp), up to a target that
-/// resolve_target gave. A chain that the cut leaves half-finished is undone at the next start. What follows is another history than what
-/// followed in `from`: `new_history` is its id, random. `forgets` comes new, and takes out what is personal of those whom it has to.
-/// Calls to external services stay paused until something that is recorded after `now` resumes them (restore_marks.hpp).
-/// Throws storage_error: format (`to` is not empty, `from` is of another system or lacks a shard, there is nothing of somebody who is to be
-/// forgotten), corrupt (a record of `from` is damaged), and what a write throws.
+/// Replays the journal of `from` into the empty `to`, up to a target from resolve_target. The shard count may differ (redistribution.hpp).
+/// Chains left unfinished at the target are undone at the next start. The restored data begin a new history with the random id
+/// `new_history`. `forgets` is an unused eraser for personal data. Calls to external services stay paused until something recorded after
+/// `now` resumes them (restore_marks.hpp).
+/// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard, a subject to erase has no data),
+/// corrupt (a record of `from` is damaged), and write errors.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
                        const restore_target& resolved, const job_options& job = progress_to_stderr, eraser* forgets = nullptr,
                        timestamp now = {});

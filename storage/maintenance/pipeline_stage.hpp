@@ -25,7 +25,7 @@ class pipeline_stage {
 
   /// Blocks while tasks_max are unfinished, which bounds the memory of a pipeline.
   void post(std::function<void()> task);
-  /// Until at most so many are unfinished.
+  /// Blocks until at most `unfinished` tasks remain.
   void wait(std::size_t unfinished = 0);
   /// False: after this time, wait() would still block.
   bool wait_for(std::chrono::milliseconds time);

@@ -31,8 +31,8 @@ struct batched_record {
 using record_batch = std::vector<batched_record>;
 inline constexpr std::size_t record_batch_size = 256;
 
-/// Decodes what `next` returns, until that is nothing, and gives it to `take` in the same order. Both run on the caller's thread, `next`
-/// some batches ahead.
+/// Decodes records from `next` until it returns nullopt, and passes them to `take` in order. Both run on the caller's thread, with `next` a
+/// few batches ahead.
 void decode_records(const type_catalog& types, const job_options& job, const std::function<std::optional<merged_log::entry>()>& next,
                     const std::function<void(const std::shared_ptr<record_batch>&)>& take);
 

@@ -25,7 +25,7 @@ bool has_no_subject(const journal_record& r) noexcept { return r.subject.id == 0
 
 bool is_notification(const outbox_ref& r) noexcept { return r.where.partition == call_partition; }
 
-// What comes back to its sender, which needs a home for it even without an event: a timer, or a call.
+// A timer or call. These return to their sender, which therefore needs a shard even if it has no event.
 const stored_message* returning_in(const journal_record& r) noexcept {
   const auto at =
       std::ranges::find_if(r.messages, [&](const stored_message& m) { return m.due_ms > 0 || (m.call && m.from == r.subject); });
@@ -153,7 +153,7 @@ class joined_shards {
     give(std::move(r));
   }
 
-  // Behind the last record: gives what was on its way between two shards.
+  // After the last record: emits the messages that were in transit between shards.
   void finish(const taker& give) {
     for (auto& [lane, sent] : way_) {
       if (sent.empty()) continue;
@@ -219,7 +219,7 @@ class divided_shards {
   divided_shards(const system_declaration& system, shard_id shards, std::uint16_t partitions)
       : system_(system), shards_(shards), partitions_(partitions), families_(families_of(system)), homes_(system.contexts.size()) {}
 
-  // Those that are placed say so by their first event, or by the dead letter that would make them.
+  // A placed aggregate's shard follows from its first event, or from the dead letter that would create it.
   void place(const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
     if (is_dead_creation(r) && !context.key_of)
@@ -308,7 +308,7 @@ class divided_shards {
 
  private:
   static constexpr std::uint8_t everywhere = 0xFF;  // each shard has what it needs of it
-  // A larger number was chosen by a policy, as a hash is. It lives where it says: homes are noted in arrays.
+  // A larger number was chosen by a policy, like a hash. Its shard follows from the number, because the shard map uses arrays.
   static constexpr std::uint64_t counted_max = std::uint64_t{1} << 31U;
   struct note {
     std::uint8_t home = everywhere;
@@ -384,8 +384,8 @@ class divided_shards {
 
   lane lane_here(const stored_message& m) const { return lane_of(m, partitions_, shards_); }
 
-  // Each shard has that of its own: what was consumed there, and messages to aggregates that live there. They are no longer on their way,
-  // so none that their sender puts later overtakes them.
+  // Splits the record by shard: each gets what was consumed there, and the messages to its aggregates. These are no longer in transit, so
+  // later messages of their sender cannot overtake them.
   void take_without_subject(const journal_record& r, const record_taker& give) const {
     const auto receives = [&](const stored_message& m) -> std::optional<shard_id> {
       if (std::ranges::find(r.consumed, m.ref) != r.consumed.end()) return std::nullopt;  // another record has it

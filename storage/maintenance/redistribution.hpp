@@ -1,9 +1,9 @@
-// Puts records into another number of shards: several become one, then one becomes several. For `restore`.
+// Reshards records for `restore`: merges all shards into one, then splits that one.
 //
-// Aggregates that act together stay together. An aggregate goes where its context places it, by its state. One that is not placed goes with
-// those whose steps it confirmed, that share its number, or that began its conversation, so what was asked for stays with its asker; else
-// where its number says. A message whose receiver lives elsewhere then is sent there by the first node that starts. Numbers stay as they
-// are: homes.hpp finds those that say nothing any more.
+// Aggregates that interact stay together. If its context declares a placement, an aggregate is placed by its state. Otherwise it follows
+// the aggregates whose steps it confirmed, that share its number, or that began its conversation, so partners stay with their caller.
+// Failing that, its number decides. The first node that starts forwards messages whose receiver has moved. Numbers do not change; homes.hpp
+// locates aggregates whose number no longer gives their shard.
 #pragma once
 
 #include <functional>
@@ -24,7 +24,8 @@ struct shard_change {
 using record_taker = std::function<void(journal_record, shard_id)>;
 
 /// `read(take, is_last)` gives `take` the records of all shards in the order of their events; it is called up to three times. During the
-/// last, `write` gets them with their new shards. Throws storage_error (unsupported) where two would be parted that must not be.
+/// last, `write` gets them with their new shards. Throws storage_error (unsupported) if aggregates that must stay together would be
+/// separated.
 old_homes redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
                        const std::function<void(const record_taker&, bool is_last)>& read, const record_taker& write);
 

@@ -1,4 +1,4 @@
-// `restore`: finds up to where, then replays the journal into new data. On the way, records may be respelled, forgotten and redistributed.
+// `restore`: resolves the target, then replays the journal into new data. On the way, records may be normalized, erased and redistributed.
 // `restore_by_copy`: where none of that is needed, checks and copies the backup, and replays only the tails of its shards.
 #include <algorithm>
 #include <deque>
@@ -36,8 +36,7 @@ namespace crema::storage {
 
 namespace {
 
-// What is decided at the same time may come to the journal in another order, and a clock is set by a little now and then. Only what is
-// later by more than this is taken for another time.
+// Concurrent decisions may reach the journal out of order, and clocks are adjusted slightly. Smaller time differences are ignored.
 constexpr std::int64_t jitter_ms = 1000;
 constexpr std::size_t candidates_shown = 10;
 
@@ -46,7 +45,7 @@ constexpr std::size_t candidates_shown = 10;
                                                  std::to_string(offset - 1) + ", or from another backup");
 }
 
-// What is not later than a time has more than one end where the clock was set back behind records that are later. Then people choose.
+// If the clock was set back, a time may match several positions in the journal. The operator must then choose.
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now) {
   const auto types = system.catalog();
   std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
@@ -271,7 +270,7 @@ bool may_need_respelling(const data_source& from, const system_declaration& syst
   });
 }
 
-// All come equally far: what one shard has alone would be left out of the next restore.
+// Brings all shards to the same sequence. The next restore would omit records beyond the common end.
 void end_equally(std::deque<replay>& shards, timestamp at) {
   journal_record last;
   last.at = at;
@@ -286,7 +285,7 @@ std::uint64_t highest_number(const data_source& from, std::string_view key) {
   return highest;
 }
 
-// Those that some shards have, and merged_log leaves out.
+// Counts the events after the common end, which merged_log omits.
 std::uint64_t events_behind_cut(const data_source& from, const type_catalog& types) {
   const auto end = merged_log(from).end_offset() / from.size();
   std::uint64_t events = 0;
@@ -368,8 +367,8 @@ class conversion {
     return report_;
   }
 
-  /// After either. What does not follow from the records: where old numbers live, that none is allocated twice, which contexts are
-  /// stopped, the offsets of consumer groups, how far schedules have come, and that this is a restore.
+  /// Call after run() or check(). Writes the data that the records do not imply: where old numbers live, that none is allocated twice,
+  /// which contexts are stopped, the offsets of consumer groups, the progress of schedules, and that this is a restore.
   void write_notes(store& to, shard_id shard, timestamp now) const {
     const auto tx = to.write();
     if (change_.moves())

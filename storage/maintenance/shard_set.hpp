@@ -1,7 +1,7 @@
 // The shards of a data directory or a backup, and whether they are all there and belong together.
 //
-// Each shard says which of how many it is. A backup of several also has a manifest, which names the history, the last record and the
-// tail of each. Format: docs/formats/README.md.
+// Each shard stores its number and the shard count. A backup of several also has a manifest, which names the history, the last record and
+// the tail of each. Format: docs/formats/README.md.
 #pragma once
 
 #include <cstddef>
@@ -49,7 +49,7 @@ bool continues(const snapshot& later, const snapshot& earlier);
 bool lacks_manifest(const std::filesystem::path& directory);
 /// Reads a shard of the running system, after it has waited for its journal to reach the sequence `end`.
 using live_shard_reader = std::function<std::unique_ptr<snapshot>(shard_id shard, std::uint64_t end)>;
-/// Lets all shards of a backup end where the furthest copy does. Before write_manifest(). Throws storage_error; outdated: try again.
+/// Extends all shards of a backup to the end of the furthest copy. Before write_manifest(). Throws storage_error; outdated: try again.
 void write_tails(const std::filesystem::path& backup, const node_store_options& options, const live_shard_reader& read_live);
 /// Completes a backup whose shards are all there. Throws storage_error.
 void write_manifest(const std::filesystem::path& backup, const node_store_options& options);

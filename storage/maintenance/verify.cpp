@@ -54,7 +54,7 @@ class chain_check {
   chain_end end_;
 };
 
-// Records are dated by a clock. Where that was set back, those before it were dated too late, or those behind it too early.
+// Detects a clock that was set back: either the earlier records are dated too late, or the later ones too early.
 class clock_check {
  public:
   explicit clock_check(const verify_scope& in) : in_(in) {}
@@ -265,7 +265,7 @@ class log_check {
   std::uint64_t next_ = 1;
 };
 
-// What the declaration says must agree does, unless something is still under way or was given up; and the node has counted the same.
+// Checks that the books balance, unless messages are in flight or were abandoned, and that the node's stored totals match.
 class books_check {
  public:
   explicit books_check(const verify_scope& in) : in_(in), sums_(in.system, numbers_max) {
@@ -320,7 +320,7 @@ class books_check {
   bool given_up_ = false;           // some message
 };
 
-// Gives `take` the records that can be read. `chain`: of the first walk, which alone reports those that cannot.
+// Passes readable records to `take`. `chain` is set only in the first pass, which alone reports unreadable ones.
 void walk_journal(const verify_scope& in, const job_options& job, const std::string& doing, chain_check* chain,
                   const std::function<void(const std::shared_ptr<const record_batch>&)>& take) {
   std::uint64_t end = 0;
@@ -395,7 +395,7 @@ class parallel_checks {
         });
   }
 
-  // True: some need another one.
+  // Returns true if a check needs another pass.
   bool finish_walk() {
     for (auto& p : parts_) p.stage.post([&p] { std::erase_if(p.checks, [](const auto& check) { return !check->finish(); }); });
     for (auto& p : parts_) p.stage.wait();

@@ -13,7 +13,7 @@
 
 namespace crema::storage {
 
-/// What the journal says that the derived tables hold.
+/// The expected totals of the derived tables, according to the journal.
 struct derived_totals {
   std::uint64_t state_rows = 0, aggregate_keys = 0, idempotency_keys = 0;
   std::uint64_t index_digest = 0;                          ///< the sum of index_digest_of() over all rows
@@ -51,7 +51,7 @@ struct verify_scope {
     ++report.faults_total;
     if (report.faults.size() < verify_report::faults_max) report.faults.push_back(std::move(text));
   }
-  /// What cannot be read is a fault, and the next thing is looked at.
+  /// Reports unreadable data as a fault, so that verification can continue.
   template <class Look>
   void guarded(Look look) const {
     try {
@@ -78,7 +78,7 @@ void for_each_row(const verify_scope& in, const resource_declaration& resource, 
     in.guarded([&] { visit(tail_number(at->key()), *at); });
 }
 
-/// Makes rows again from the records in their order, and compares them with those that are stored.
+/// Rebuilds rows from the records, and compares them with the stored rows.
 class rows_check {
  public:
   virtual ~rows_check() = default;

@@ -11,8 +11,8 @@ namespace crema::storage {
 
 namespace {
 
-// An aggregate is in memory from its first record to that which its row names as its last; then it is compared and let go. Where more
-// than `aggregates_max` are under way at once, half of them are left to another walk through the journal, by their hash.
+// An aggregate stays in memory from its first record to the last one that its row names; then it is compared and dropped. If more than
+// `aggregates_max` are in memory, half of them, chosen by hash, are deferred to another pass.
 class aggregates_check final : public rows_check {
  public:
   aggregates_check(const verify_scope& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
@@ -115,7 +115,7 @@ class aggregates_check final : public rows_check {
     auto row = in_.now.get(table::state, row_key(context.resource->id, id));
     if (!row && context.archived) row = in_.now.get(table::state, row_key(archive_of(context.id), id));
     return row ? decode_row_header(*row).sequence : 0;
-  } catch (const std::exception&) {  // told of when it is compared
+  } catch (const std::exception&) {  // reported when it is compared
     return 0;
   }
 
@@ -184,7 +184,8 @@ class aggregates_check final : public rows_check {
                   std::to_string(a.last) + ".");
       else if (header.created.ms != 0 && header.created != a.created)
         in_.fault(of + " has a different creation time than its first record.");
-      // Written before a field was added, the bytes may differ while every field is the same. Values are not told: they may be personal.
+      // Written before a field was added, the bytes may differ while every field is the same. Values are not reported: they may be
+      // personal.
       const auto row = decode_row(*context.state, who.second, bytes).row;
       for (const auto& f : context.state->fields)
         if (f.get(row.data()) != f.get(state.data()))

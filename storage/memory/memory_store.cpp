@@ -103,8 +103,8 @@ class memory_cursor final : public cursor {
   std::string key_, value_;
 };
 
-// The committed state, which snapshots share. References to `now` are taken and dropped under the mutex, so that a count of one
-// means that nobody else looks.
+// The committed state, which snapshots share. References to `now` are taken and dropped under the mutex, so that a count of one means that
+// no snapshot is open.
 struct committed {
   std::mutex mutex;
   tables now;

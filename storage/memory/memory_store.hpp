@@ -1,9 +1,9 @@
-// The store without a disk, for tests and simulation: the same contract, gone with the object.
+// An in-memory store with the same contract, for tests and simulation.
 //
-// Committed tables are immutable maps that snapshots share; a transaction keeps its changes beside them, and commit() applies them,
-// in place where no snapshot looks on, else to a copy of the changed tables. So a commit costs its changes, not the store's size,
-// as long as snapshots are short.
-// Threads: as storage/store.hpp says; write() from one thread at a time is required and checked.
+// Committed tables are immutable maps that snapshots share. A transaction buffers its changes. commit() applies them in place if no
+// snapshot is open, and otherwise to a copy of the changed tables. So with short snapshots, a commit's cost depends on its changes and not
+// on the store's size.
+// Threads: see storage/store.hpp. The single-writer rule is checked.
 #pragma once
 
 #include <cstdint>

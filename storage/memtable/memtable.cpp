@@ -27,7 +27,7 @@ struct state_walk {
   bool found = false;
 };
 
-// Several walks over the same table as one. What lies above hides the same key below.
+// Merges several cursors over one table. Newer layers hide the same key in older ones.
 class merged_cursor final : public cursor {
  public:
   merged_cursor(std::unique_ptr<cursor> below, const layers& over, table t, bool changing) : changing_(changing), below_{std::move(below)} {
@@ -84,7 +84,7 @@ class merged_cursor final : public cursor {
     });
   }
 
-  // To the nearest key on this way that was not erased: of the walks that have it, the topmost counts.
+  // Moves to the nearest key in this direction that is not erased. The newest layer with the key wins.
   bool finish(way w) {
     way_ = w;
     const auto is_nearer = [&](const auto& walk) {
@@ -162,7 +162,7 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   }
 }
 
-// From where the last key was, as far up as it takes to pass what lies between: neighbours are found without a search from the top.
+// Finger search: starts at the last key and climbs only as far as needed, so nearby keys need no search from the top.
 skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   // The next node on this level, where its key is smaller.
   const auto next_before = [&](node* at, std::size_t level) -> node* {

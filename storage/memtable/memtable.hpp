@@ -1,8 +1,8 @@
-// What was committed and is not in the state store yet: the tables' changes, each with the number of its commit. And a table as
-// one commit left it: memtables over what the state store has. For storage/logged.
+// Committed changes that are not yet in the state store, each tagged with its commit number. Also merged reads of memtables over the state
+// store, as of one commit. Used by storage/logged.
 //
-// One thread puts changes in and publishes them; a reader sees what was published when it asked, whatever comes meanwhile. Memory goes
-// with the last owner of the memtable.
+// One thread inserts and publishes changes. A reader sees only what was published when it began. Memory is freed with the memtable's last
+// owner.
 #pragma once
 
 #include <algorithm>
@@ -24,8 +24,8 @@
 
 namespace crema::storage {
 
-/// Chunks of arenas that have gone, for the next one. The allocator would give them to the system, and each page that comes from there
-/// costs as much as an order's changes. Thread-safe.
+/// Keeps the chunks of destroyed arenas for reuse. The allocator would return them to the OS, and each fresh page costs as much as an
+/// order's changes. Thread-safe.
 class chunk_pool {
  public:
   static constexpr std::size_t chunk_bytes = std::size_t{256} << 10U;
@@ -38,7 +38,7 @@ class chunk_pool {
     spare_.pop_back();
     return taken;
   }
-  /// These instead of those that it has: so it never keeps more than one arena had.
+  /// Replaces the pooled chunks, so the pool never exceeds the size of one arena.
   void keep(std::vector<chunk> chunks) noexcept {
     const std::lock_guard lock(mutex_);
     spare_.swap(chunks);
@@ -49,7 +49,7 @@ class chunk_pool {
   std::vector<chunk> spare_;
 };
 
-/// Memory that only grows and goes all at once. One thread allocates; what it got may be read by others.
+/// A bump allocator that frees everything at once. One thread allocates; others may read the allocated memory.
 class arena {
  public:
   explicit arena(std::shared_ptr<chunk_pool> pool = std::make_shared<chunk_pool>()) : pool_(std::move(pool)) {}
@@ -74,7 +74,7 @@ class arena {
  private:
   static constexpr std::size_t alignment = 8, first_chunk_bytes = std::size_t{16} << 10U;
 
-  // What is large gets a chunk of its own, and the one in use goes on being used. Chunks grow, so that little takes little.
+  // A large allocation gets its own chunk, and the current chunk stays in use. Chunk sizes grow, so a small arena stays small.
   [[gnu::noinline]] void* allocate_chunk(std::size_t rounded) {
     const bool own = rounded > chunk_bytes_ / 4;
     const auto size = own ? rounded : chunk_bytes_;
@@ -97,16 +97,15 @@ class arena {
   std::atomic<std::size_t> bytes_{0};
 };
 
-/// Keys in order, each with its versions: one writer, and readers that never wait.
+/// A multi-version skip list with one writer and readers that never block.
 ///
-/// Problem: a reader wants the state of one commit while the next one is being written. Solution: nothing is changed in place or freed. A
-/// key that is new becomes a node, linked from the lowest level to its highest; a value that is new becomes a version in front of those
-/// of its key. A reader follows pointers that were stored with release, and passes over versions that are newer than its own.
-/// The writer compares prefixes of keys, which lie beside the links to them: so it rarely looks at a node that it only passes, and that is
-/// in no cache.
-/// After Pugh, "Skip lists: a probabilistic alternative to balanced trees" (1990), as LevelDB and others use it.
+/// Readers need the state of one commit while the next is being written, so nothing is changed in place or freed. A new key becomes a node,
+/// linked from the lowest level up. A new value is prepended to its key's versions. Readers follow pointers stored with release ordering,
+/// and skip versions newer than their own.
+/// Key prefixes are stored next to the pointers, so the writer rarely takes a cache miss on a node that it only passes.
+/// Based on Pugh, "Skip lists: a probabilistic alternative to balanced trees" (1990), as used in LevelDB.
 ///
-/// Threads: insert() from one at a time; everything else from any.
+/// Threads: insert() from one thread at a time; the rest is thread-safe.
 class skip_list {
  public:
   /// A value that a key had from this version on.
@@ -156,9 +155,9 @@ class skip_list {
   /// The list lives as long as its memory.
   explicit skip_list(arena& memory);
 
-  /// `value`: nothing where the key is erased. Numbers never fall. Keys that come in order are found from where the last one was.
+  /// `value`: nullopt erases the key. `number` must not decrease. For ascending keys, the search resumes at the previous position.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
-  /// For the writer: brings the ways to these keys into the processor's cache, if they are many and in order. Changes nothing.
+  /// Writer only: prefetches the search paths of these keys, if they are many and sorted.
   void prefetch(std::span<const key_prefix> keys) const;
 
   // What the writer adds meanwhile may be missed: its versions are newer than any that were there when the reader began.
@@ -190,13 +189,13 @@ class memtable {
   explicit memtable(std::uint64_t before, std::shared_ptr<chunk_pool> pool = std::make_shared<chunk_pool>())
       : memtable(before, std::move(pool), std::make_index_sequence<table_count>{}) {}
 
-  /// A change of the commit `number`; nothing where the key is erased. Nobody sees it before it is published.
+  /// Adds a change of commit `number`; nullopt erases the key. Invisible to readers until published.
   void insert(table t, std::string_view key, std::optional<std::string_view> value, std::uint64_t number) {
     lists_[static_cast<std::size_t>(t)].insert(key, value, number);
   }
-  /// Those of a write set. Throws decode_error.
+  /// Inserts all changes of a write set. Throws decode_error.
   void insert_all(std::string_view changes, std::uint64_t number);
-  /// All commits up to this one are there.
+  /// Makes all commits up to `number` visible.
   void publish(std::uint64_t number) noexcept { published_.store(number, std::memory_order_release); }
   std::uint64_t published() const noexcept { return published_.load(std::memory_order_acquire); }
   bool empty() const noexcept { return published() == before_; }
@@ -215,7 +214,7 @@ class memtable {
   std::array<skip_list, table_count> lists_;
 };
 
-/// A walk over one table of a memtable as a commit left it: keys that it changed, also those that it erased.
+/// Iterates over one table of a memtable as of one commit, including erased keys.
 class memtable_walk {
  public:
   memtable_walk(const skip_list& list, std::uint64_t number) : list_(&list), number_(number) {}
@@ -253,7 +252,7 @@ struct layer {
 };
 using layers = std::vector<layer>;  ///< the newest first
 
-/// What the topmost layer that knows the key says; null: none does.
+/// The key's version in the newest layer that has it, or null.
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept;
 
 /// `changing`: keys may come into the topmost layer between two steps, as under a transaction.

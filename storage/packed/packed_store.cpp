@@ -156,7 +156,7 @@ const std::string least_key(1, '\0');
 // To the row whose block a key belongs to. False: there is none.
 bool seek_block(cursor& rows, std::string_view key) { return rows.seek_before(std::string(key) + '\0'); }
 
-// Whatever reads a block: damage is the store's error.
+// Turns a block's decoding errors into storage errors.
 template <class Read>
 auto readable(Read read) {
   try {
@@ -174,7 +174,7 @@ std::uint64_t count_entries(const snapshot& below) {
   return n;
 }
 
-// Looks keys up, and keeps what it found: a row's bytes may die with the cursor's next step.
+// Looks keys up and copies the results, since the cursor's next step may invalidate a row's bytes.
 class lookups {
  public:
   std::optional<std::string_view> find(cursor& rows, std::string_view key) {
@@ -189,7 +189,7 @@ class lookups {
   std::forward_list<std::string> found_;  // takes no memory before it holds something
 };
 
-// What a transaction changes: one block at a time, since changes come sorted, mostly, and go to the same block one after the other.
+// Buffers one block of a transaction at a time. Changes are mostly sorted, so consecutive ones hit the same block.
 class block_writer {
  public:
   block_writer(transaction& below, std::size_t bytes_max) : below_(below), bytes_max_(bytes_max) {}
@@ -251,7 +251,7 @@ class block_writer {
     loaded_ = true;
     appended_ = false;
   }
-  // One that is too large becomes full ones where it has grown at its end, as it will again; otherwise equal ones, with room in each.
+  // Splits an oversized block: into full blocks if it grew at its end, as it will again; otherwise evenly, leaving space in each.
   void write_block() {
     std::size_t next = 0;
     const auto whole = block_.encode(0, appended_ ? bytes_max_ : std::numeric_limits<std::size_t>::max(), next);
@@ -262,7 +262,7 @@ class block_writer {
       below_.put(packed_table, first == 0 ? from_ : least_between(block_.key(first - 1), block_.key(first)), part);
     }
   }
-  // The shortest key behind `left` and not behind `right`.
+  // The shortest key that is greater than `left` and at most `right`.
   static std::string least_between(std::string_view left, std::string_view right) {
     const auto differs = std::mismatch(left.begin(), left.end(), right.begin(), right.end()).second;
     return std::string(right.begin(), differs + 1);
@@ -283,7 +283,7 @@ class packed_cursor final : public cursor {
   packed_cursor(std::unique_ptr<cursor> rows, block_writer* owner) : rows_(std::move(rows)), owner_(owner) {}
 
   bool seek(std::string_view key) override {
-    if (!is_current() || !holds(key)) return seek_anew(std::string(key));  // may view what is let go of
+    if (!is_current() || !holds(key)) return seek_anew(std::string(key));  // may view released memory
     at_ = block_.lower_bound(key);
     return stand();
   }
@@ -304,7 +304,7 @@ class packed_cursor final : public cursor {
     if (at_ > 0) return --at_, true;
     return take(rows_->prev()) ? last() : stand_at(place::begin);
   }
-  // A caller that asks for one entry mostly wants no other: its block is not taken apart before a step from there.
+  // Most callers want only this entry, so its block is not decoded until the cursor moves.
   bool seek_before(std::string_view key) override {
     const std::string wanted(key);  // may view the block
     write_back();
@@ -429,7 +429,7 @@ class packed_transaction final : public wrapping_transaction {
   }
 
  private:
-  mutable block_writer writer_;  // reading first writes what is in hand: nothing that a caller can see
+  mutable block_writer writer_;  // reads first write the buffered block, which callers cannot observe
   mutable lookups lookups_;
 };
 
@@ -549,7 +549,7 @@ void entry_writer::put_number(std::uint64_t n) {
   number_ = n;
 }
 
-// Where entries repeat themselves, they do at one distance: that of before is tried first.
+// Shapes tend to repeat at a fixed distance, so the previous distance is tried first.
 void entry_writer::put_shape(std::size_t shared, std::string_view rest, unsigned flags) {
   auto& here = shapes_[shape_count_ % shapes_kept];
   const auto kept = std::min(shape_count_, shapes_kept - 1);

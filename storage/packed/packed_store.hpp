@@ -1,11 +1,10 @@
-// A store that writes the entries of `index` in blocks of neighbours: wraps any other.
+// Wraps a store and packs adjacent entries of the table `index` into blocks.
 //
-// Index entries are many, small, and alike. One row each takes some 40 bytes and a search for each that changes;
-// a block of neighbours takes five bytes an entry, and one row changes where a run of them does. So the table has a seventh of the pages,
-// and what changes in it by one commit lies on fewer of them.
+// Index entries are numerous, small and similar. As separate rows, each takes about 40 bytes, and one search per change. In a block, each
+// takes five bytes, and a run of changes updates one row. So the table needs a seventh of the pages, and a commit dirties fewer of them.
 //
-// A row's key is the least that its block may have; the block reaches to the next row's key. No block is empty.
-// A reader of the wrapped store itself sees the blocks. Threads: as storage/store.hpp says.
+// A row's key is the lower bound of its block, which extends to the next row's key. No block is empty. A direct reader of the wrapped store
+// sees the blocks. Threads: see storage/store.hpp.
 #pragma once
 
 #include <array>
@@ -22,17 +21,17 @@
 
 namespace crema::storage {
 
-/// Entries of a table that lie side by side, as one value: docs/formats/tables.md. Pure.
+/// Adjacent table entries, encoded as one value: docs/formats/tables.md. Pure.
 ///
-/// Neighbours resemble each other: a key is written as what it does not share with the one before it, numbers as differences, and an
-/// entry that is like one before it, apart from numbers, says so in one byte. An index entry of 40 bytes becomes one of five.
-/// The rows of one value are a run, which has only the differences of their numbers.
+/// Keys are prefix-compressed and numbers are delta-encoded. An entry that differs from an earlier one only in its numbers refers to it
+/// with one byte. This shrinks an index entry from 40 bytes to five. Rows with the same value form a run, which stores only the deltas of
+/// their numbers.
 ///
-/// This class reads or changes a block as a whole. Views of keys and values die with the next load, put or clear.
+/// This class reads or changes a whole block. Views of keys and values are valid until the next load, put or clear.
 class entry_block {
  public:
   void clear() noexcept;
-  /// Takes what encode() wrote in place of what it held. Throws decode_error.
+  /// Replaces the contents with the output of encode(). Throws decode_error.
   void load(std::string_view encoded);
 
   bool empty() const noexcept { return entries_.empty(); }
@@ -65,11 +64,11 @@ class entry_block {
 /// Encodes entries as they come, sorted by key.
 class entry_writer {
  public:
-  /// An entry can be as one that is fewer than so many before it.
+  /// An entry can reuse the shape of an earlier entry at less than this distance.
   static constexpr std::size_t shapes_kept = 16;
 
-  /// False, and nothing happened: with it, all entries would take more than `bytes_max`. The key must live until the next call.
-  /// `continues`: it is known to differ from the key before only in a short number at its end, and to have no value.
+  /// Returns false, and adds nothing, if the block would exceed `bytes_max`. The key must live until the next call. `continues`: it is
+  /// known to differ from the key before only in a short number at its end, and to have no value.
   bool add(std::string_view key, std::string_view value, std::size_t bytes_max, bool continues = false);
   std::string finish() const;
 
@@ -106,7 +105,7 @@ std::optional<found_entry> last_before_in_block(std::string_view encoded, std::s
 /// How many entries an encoded block has. Throws decode_error.
 std::uint64_t entries_in_block(std::string_view encoded);
 
-/// Of a block, encoded. With its key, its check and LMDB's header, eight lie on a page.
+/// The maximum encoded block size. Eight blocks fit on a page, including key, checksum and LMDB header.
 inline constexpr std::size_t block_bytes_max = 476;
 
 /// `bytes_max`: beyond it a block is divided, unless it is one entry.

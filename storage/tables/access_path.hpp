@@ -1,4 +1,4 @@
-// The ways to the rows of a query: the collection itself, and ranges of its indexes. page_reader.cpp chooses among them.
+// The access paths of a query: a collection scan, or index ranges. page_reader.cpp chooses among them.
 #pragma once
 
 #include <cstddef>
@@ -46,7 +46,7 @@ struct access_path {
   std::string prefix(const scalar& next) const;
 };
 
-/// An index has only the beginning of a long text. Texts that share it are neighbours there, in no order.
+/// An index stores only a prefix of a long string. Strings that share that prefix are adjacent, but unordered.
 bool is_cut_in_index(const scalar& s) noexcept;
 
 }  // namespace crema::storage

@@ -1,5 +1,5 @@
-// What the data say about each view and each finder's index: from which declaration it was made, and how far its build has come.
-// The state is part of the shard's data, so it survives a crash, is replicated, and is in every backup. Format: docs/formats/tables.md.
+// The stored state of each view and finder index: the declaration that it was built from, and its build progress. The state is part of the
+// shard's data, so it survives a crash, is replicated, and is in every backup. Format: docs/formats/tables.md.
 #pragma once
 
 #include <compare>

@@ -1,4 +1,4 @@
-// A shard that has lost its latest records gives their sequences to others. So it begins a new history (ADR 89). The caller commits.
+// A shard that has lost its latest records reuses their sequence numbers. So it begins a new history (ADR 89). The caller commits.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +13,12 @@
 
 namespace crema::storage {
 
-/// A backup on which no node has run yet. Its original may have gone on.
+/// Whether the data are a backup on which no node has run yet. The original may have advanced since.
 bool is_backup(const snapshot& s);
 
-/// Gives the data the history `id`, which is random. Of the event feed's notes it keeps what a restore keeps: so the members of consumer
-/// groups join again, and go on at their committed offsets instead of those in their memory. Does nothing to data without a history: they
-/// get one at their first start. For external services it counts as a restore at `now`, which all shards must share; 0: at the next start.
+/// Starts a history with the random `id`. Keeps the same event feed notes as a restore does, so consumer group members rejoin and resume at
+/// their committed offsets, not at those in their memory. Does nothing to data without a history, which get one at their first start. For
+/// external services this counts as a restore at `now`, which all shards must share; 0 means the next start.
 void begin_history(transaction& tx, std::uint64_t id, timestamp now = {});
 
 /// The histories in which the records of a shard were written. A notification's id names that of its record, so it stays the same.

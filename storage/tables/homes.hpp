@@ -1,7 +1,7 @@
-// In which shard an aggregate lives. Its number says so, unless that was allocated when the data were in another number of shards
-// (storage/maintenance/redistribution.hpp). The restore has then noted in each shard which old numbers live there, also of aggregates that
-// are not made yet. Each shard also has a list of the notes of all, so that a node needs only one shard to find any aggregate.
-// Notes and list never change.
+// The shard map: finds the shard of an aggregate. The aggregate's number gives the shard, unless it was allocated under a different shard
+// count (storage/maintenance/redistribution.hpp). The restore has then recorded in each shard which old numbers belong to it, including
+// those of aggregates not yet created. Each shard also stores the combined list, so one shard is enough to locate any aggregate. These
+// entries never change.
 //
 // Thread-safe.
 #pragma once
@@ -23,10 +23,10 @@
 
 namespace crema::storage {
 
-/// A request for a new aggregate that may live anywhere goes where its key says, so that a repeated one finds its answer there. FROZEN.
+/// Routes a request that creates an unplaced aggregate by its idempotency key, so that a retry finds the stored response. FROZEN.
 constexpr shard_id shard_of_key(const idempotency_key& k, shard_id shards) noexcept { return k.key[0] % shards; }
 
-/// Where a restore has put things.
+/// The shard assignments that a restore has made.
 struct old_homes {
   std::vector<std::vector<std::uint8_t>> numbers;     ///< by context and number: the shard, + 1; 0: where the number says
   std::map<std::string, shard_id, std::less<>> keys;  ///< idempotency keys whose answers are not where shard_of_key says
@@ -41,9 +41,9 @@ class homes {
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
-  /// Of a request for a new aggregate that may live anywhere.
+  /// The shard for a request that creates an unplaced aggregate.
   shard_id of_request(std::uint16_t context, const idempotency_key& key) const;
-  /// Its number alone does not say where it lives.
+  /// Whether the number predates resharding, and so does not give the shard.
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
   /// Writes one shard's notes. FROZEN: docs/formats/tables.md.
@@ -61,7 +61,7 @@ class homes {
   bool has_learnt() const noexcept { return has_learnt_; }
 
  private:
-  /// Any shard that is whole tells which numbers are old. Afterwards is_old() reads none.
+  /// Reads from any complete shard which numbers are old. Afterwards is_old() reads no shard.
   void note_highest_old(const snapshot& now) const;
   std::uint64_t allocated_before(std::uint16_t context) const;
 

@@ -73,8 +73,8 @@ void put_owner(wire::writer& out, const index_owner& o) {
   put_big_endian(out, to_number(o.finder));
 }
 
-// The value stands before the owner: what different collections hold of one phone number lies in one page, so that an order
-// touches one page of this table instead of one a finder.
+// The value precedes the owner, so all collections' entries for one phone number share a page. An order then touches one page of this table
+// instead of one per finder.
 template <class ValueAt>
 void put_index_values(wire::writer& out, const resource_declaration& resource, const finder_declaration& finder, std::size_t count,
                       ValueAt value_at) {

@@ -55,7 +55,7 @@ inline constexpr std::size_t index_text_max = 96;
 
 /// The part of an index key before the row's number. `arguments` in the order of the finder's fields, possibly fewer.
 std::string index_prefix(const resource_declaration& resource, std::size_t finder, const std::vector<scalar>& arguments);
-/// Whose entry a key is.
+/// The owner of an index key.
 struct index_owner {
   char kind = 's';         ///< 's' a context's collection, 'v' a view, 'k' the key of an aggregate
   stored_id collection{};  ///< of the context or view
@@ -64,19 +64,19 @@ struct index_owner {
 };
 /// Throws decode_error.
 index_owner owner_of(std::string_view index_key);
-/// The beginning of a key that tells of which text and whose it is: what keys of one text and owner share. Empty where the key, or the
-/// prefix of one, does not tell. A prefix that has a group has that of every key that begins with it.
+/// The prefix shared by all keys with the same text and owner. Empty if the key, or key prefix, does not determine one. If a prefix has a
+/// group, every key that begins with it has the same group.
 std::string_view index_group(std::string_view key) noexcept;
 /// What all keys that have a group begin with.
 std::string_view index_groups_begin() noexcept;
-/// What comes after the part of the fields before, where this value is not null: null sorts before it and has no "at most".
+/// The bytes that follow the preceding fields if this value is not null. Null sorts before them, and never matches "at most".
 std::string present_mark(const scalar& s);
 /// Whether this finder can find the row, which may be empty. Only then does it have a key. Not for a finder that looks inside.
 bool has_index_key(const resource_declaration& resource, std::size_t finder, const value& row);
 void put_index_key(wire::writer& out, const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
 /// The row's keys for a finder that looks inside a record or a list, sorted: one for each distinct item. `row` may be empty.
 std::vector<std::string> inner_index_keys(const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
-/// Those that are stored, of all finders: see implicit_entry.hpp.
+/// The row's stored index keys for all finders. See also implicit_entry.hpp.
 std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row);
 /// The unique entry through which a keyed aggregate is found: → number_key(id).
 std::string unique_key(stored_id context, std::string_view key);
@@ -88,12 +88,12 @@ std::string counter_key(stored_id context);     ///< highest number allocated �
 std::string allocated_before_key(stored_id context);
 std::string row_count_key(collection_id c);   ///< rows of a collection → number_key
 std::string view_number_key(stored_id view);  ///< highest row number allocated in a view → number_key
-std::string checkpoint_key(stored_id view);   ///< up to where a view has taken in the journal
+std::string checkpoint_key(stored_id view);   ///< a view's position in the journal
 /// The last message that arrived for a context from another shard → its name there.
 std::string arrivals_key(shard_id from, stored_id context);
 std::string arrivals_value(const message_id& last);
 message_id read_arrivals(const snapshot& s, shard_id from, stored_id context);
-std::string books_key();                                      ///< what the books had come to, and up to where
+std::string books_key();                                      ///< the totals of the books, and their position
 std::string record_ages_key();                                ///< where the journal stood after how much work
 std::string forgotten_key();                                  ///< the newest record whose idempotency key was forgotten → number_key
 std::string stopped_key(const context_declaration& context);  ///< present while an operator has stopped this context
@@ -105,7 +105,7 @@ bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence);
 /// The smallest key beyond every key that begins with `prefix`.
 std::string after_prefix(std::string prefix);
 
-/// An entry's place, for people: "the row of context 5310, number 11, in 'state'". Never what may be a customer's: texts of index keys.
+/// Describes an entry for operators: "the row of context 5310, number 11, in 'state'". Omits index key text, which may be customer data.
 std::string describe_entry(table t, std::string_view key);
 
 std::optional<std::uint64_t> read_number(const snapshot& s, table t, std::string_view key);
@@ -127,12 +127,12 @@ struct commit_item {
   wire::writer changes;  ///< of rows and index, as a write set; the subject's own row first, without its sequence yet
   std::vector<std::pair<collection_id, int>> row_delta;                  ///< rows more or fewer in a collection
   std::vector<std::pair<std::string, std::uint64_t>> idempotency_erase;  ///< keys whose time is over, and the record each answers for
-  std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value: the key goes
+  std::vector<std::pair<std::string, std::string>> meta;                 ///< an empty value erases the key
   /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
   std::function<void(transaction&)> before_commit;
 };
 
-/// An aggregate as a step found it.
+/// An aggregate's state before a step.
 struct aggregate_before {
   const context_declaration& context;
   std::uint64_t id = 0;
@@ -158,7 +158,7 @@ void fold(const context_declaration& context, void* state, const std::vector<val
 void put_row(commit_item& item, collection_id where, std::uint64_t id, std::uint64_t version, const value& row, timestamp created = {});
 /// Whether both rows are there, and have the same values in the fields of this finder.
 bool is_found_alike(const resource_declaration& resource, std::size_t finder, const value& a, const value& b);
-/// The index entries that go and come with a row's change. Either row may be empty.
+/// Adds the index changes for a changed row. Either row may be empty.
 void derive_index(commit_item& item, const resource_declaration& resource, std::uint64_t id, const value& before, const value& after);
 
 }  // namespace crema::storage

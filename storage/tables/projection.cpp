@@ -105,7 +105,6 @@ class projection::overlay final {
   }
   /// Rows that are made from now on come of a record of this time.
   void set_time(timestamp at) { creation_time_ = keeps_times_ ? at : timestamp{}; }
-  /// Lets go of the snapshot.
   void end() { snapshot_.reset(); }
   bool empty() const { return rows_.empty(); }
 
@@ -164,7 +163,7 @@ class projection::overlay final {
   using last_rows = boost::unordered_flat_map<std::string, last_row, text_hash, std::equal_to<>>;
   static constexpr std::size_t remembered_max = 16384;  // some 6 MB; then all are forgotten
 
-  // Dies with the next call.
+  // The result is valid until the next call.
   entry& find(const view_declaration& view, std::uint64_t id) {
     const auto [at, fresh] = places_.try_emplace({view.index, id}, rows_.size());
     if (!fresh) return rows_[at->second];
@@ -272,8 +271,8 @@ class projection::overlay final {
     auto found = key.empty() ? last_row{} : last_row{tail_number(key), peek(view, tail_number(key))};
     if (const auto id = implicit_candidate(*at, *view.resource.row, arguments); id > found.id)
       if (auto row = peek(view, *id); has_implicit_entry(*at, *id, row)) found = {*id, std::move(row)};
-    // That the filter knows nothing of a key is cheap to ask again. put() keeps up only what was asked with all arguments,
-    // and only rows that have one key.
+    // A Bloom filter miss is cheap to repeat. put() maintains cached results only for lookups with all arguments, and for rows with one
+    // key.
     if (arguments.size() == at->fields.size() && !at->looks_inside(*view.resource.row) && store_.may_have(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
       last_rows_.emplace(std::move(prefix), found);

@@ -24,8 +24,8 @@ namespace crema::storage {
 
 /// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
 ///
-/// A step taken for an asker (a record with a hold) is shown only when a later record confirms it; a step that was undone, and
-/// what undid it, are never shown. So a chain that failed leaves no trace in any view.
+/// A step taken for a caller (a record with a hold) is shown only when a later record confirms it; a step that was undone, and what undid
+/// it, are never shown. So a chain that failed leaves no trace in any view.
 class shown_records {
  public:
   using records = std::vector<std::shared_ptr<const journal_record>>;
@@ -34,13 +34,13 @@ class shown_records {
   explicit shown_records(std::vector<const view_declaration*> views);
 
   const std::vector<const view_declaration*>& views() const noexcept { return views_; }
-  /// Sequence up to which (exclusive) everything was taken in.
+  /// All records before this sequence have been applied.
   std::uint64_t position() const noexcept { return position_; }
 
-  /// Those that are shown with this record, in log order. Older ones than position() are ignored.
+  /// Returns the records that become visible with this record, in log order. Ignores records before position().
   records take_in(const std::shared_ptr<const journal_record>& record);
 
-  /// Lets the views take in the events of a record that is shown. `rows_of(view)` is its row_store.
+  /// Applies the events of a visible record to the views. `rows_of(view)` returns the view's row_store.
   template <class RowsOf>
   void show(const journal_record& r, RowsOf rows_of) const {
     for (std::size_t i = 0; i < r.events.size(); ++i)
@@ -53,9 +53,9 @@ class shown_records {
 
   /// The position, and the places of the records that wait: these are read again from the journal. docs/formats/tables.md
   std::string checkpoint(const type_catalog& types) const;
-  /// Goes on from there. Throws storage_error or decode_error where it cannot be read.
+  /// Resumes from a checkpoint. Throws storage_error or decode_error if it is unreadable.
   void resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types);
-  /// Counts how often a record began to wait, or ended that.
+  /// Incremented whenever a record becomes pending or is resolved.
   std::uint64_t changes() const noexcept { return changes_; }
 
  private:
@@ -66,10 +66,10 @@ class shown_records {
   std::uint64_t changes_ = 0;
 };
 
-/// Those that store rows.
+/// The context's views that store rows.
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context);
 
-/// Lets some views take in the records that are shown, and gathers what they change. Each view has a checkpoint of its own.
+/// Applies visible records to a set of views and collects the changes. Each view has its own checkpoint.
 class projection {
  public:
   /// Thrown by apply(): a view called rows::last() with a finder whose index is still being built.
@@ -85,11 +85,11 @@ class projection {
   /// Adds views, which go on from their checkpoints: position() may go back. Only directly after take(). Throws as the constructor does.
   void add(const std::vector<const view_declaration*>& views);
 
-  /// Sequence up to which (exclusive) every view has taken in everything. Without views: beyond every record.
+  /// Every view has applied all records before this sequence. Without views, it is beyond every record.
   std::uint64_t position() const noexcept;
 
-  /// Takes in one record; older ones than position() are ignored. What a projection throws passes through; the object is then
-  /// to be thrown away (a new one starts from the last written checkpoint).
+  /// Applies one record; ignores records before position(). Exceptions from a view propagate. Then discard this object; a new one starts
+  /// from the last written checkpoint.
   void apply(const std::shared_ptr<const journal_record>& record);
   /// Where apply() threw: the offset of the record that came, or of one that had waited for it.
   std::uint64_t failed_at() const noexcept { return at_; }

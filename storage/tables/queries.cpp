@@ -8,7 +8,7 @@
 #include "core/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 
-// How far the pages of one history have come. Only this file looks into it.
+// The paging state for one aggregate's events. Opaque outside this file.
 class crema::history_trail {
  public:
   std::uint64_t at = 0;                // the record that the way back comes to next; 0: it has come to its end
@@ -129,7 +129,7 @@ bool read_history(const snapshot& s, const type_catalog& types, const event_quer
   return true;
 }
 
-// The same of all records.
+// Likewise, from all records.
 bool read_stream(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   std::uint64_t seen = 0;
   for (journal_reader log(s, query.from); const auto raw = log.next();)

@@ -1,5 +1,5 @@
-// Reads of what is committed: pages of rows, searches, events. On the caller's thread, bounded by the request.
-// Only note_spellings writes: what a search needs to know of old phone numbers, at a start or a restore.
+// Queries on committed data: pages of rows, searches and events. They run on the caller's thread, bounded by the request. Only
+// note_spellings writes: at startup or restore, it records old phone number spellings for searches.
 #pragma once
 
 #include <cstdint>
@@ -32,8 +32,8 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
                        const query_context& context = {});
 
-// Phone numbers that were stored before they had one spelling. They are noted once, so that a finder finds a customer's rows however
-// either was spelled. `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
+// Phone numbers that were stored before normalization. They are noted once, so that a finder finds a customer's rows in any spelling.
+// `crema restore` rewrites them (ADR 75). Format: docs/formats/tables.md.
 
 /// The country by which the data's phone numbers were read last. Empty: they are as they were sent. Nothing: data of an older version.
 std::optional<std::string> country_of(const snapshot& s);
@@ -54,9 +54,9 @@ std::set<std::string> spellings_of(const snapshot& s, const text_formats& format
 bool walk_history(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                   const std::function<bool(journal_record)>& visit);
 
-/// What `query` asks of the stream, oldest first. A query for one aggregate follows its history, as it was at the first page.
-/// The chain leads backwards, so the first pages hold nothing while it is followed once to where the reading begins, `scan_limit` records
-/// at a time; a mark is left every `history_stride` records. Afterwards a page reads its own records, and less than a stride of others.
+/// Returns the events that match `query`, oldest first. A query for one aggregate reads its events as of the first page. Its records are
+/// chained backwards, so the first pages are empty while the chain is followed to the starting point, `scan_limit` records at a time,
+/// leaving a mark every `history_stride` records. Each later page reads its own records and less than one stride of others.
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
 inline constexpr std::uint32_t history_stride = 64;
 

@@ -35,7 +35,7 @@ struct reference_part {
   std::string encode() const;
 };
 
-/// Those that live in this shard. Empty: there are none.
+/// Encodes the reference rows that this shard owns. Empty if there are none.
 std::string read_reference_rows(const snapshot& now, const system_declaration& system);
 /// Skips contexts that `system` does not declare as reference data. Throws decode_error.
 void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system);

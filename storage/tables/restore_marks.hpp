@@ -1,4 +1,4 @@
-// What data note of a restore, in the table `meta` of each shard. Format: docs/formats/tables.md.
+// The marks that a restore leaves, in the table `meta` of each shard. Format: docs/formats/tables.md.
 //
 // A restore only notes that it happened. The first node that serves the data knows the settings: it pauses the services in use, and notes
 // which schedules have to fire (docs/adr/0102).
@@ -17,7 +17,7 @@ struct restore_mark {
   timestamp reaches;  ///< the time of the last record that was kept
 };
 
-/// The data lack what happened after their last record. The caller commits.
+/// Records that changes after the last record are lost. The caller commits.
 void note_restore(transaction& tx, const restore_mark& mark);
 /// Of the last restore; nothing: there was none.
 std::optional<restore_mark> read_restore_mark(const snapshot& s);

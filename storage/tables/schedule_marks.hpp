@@ -1,4 +1,4 @@
-// How far each schedule has come, in the table `meta` of shard 0. Format: docs/formats/tables.md.
+// The progress of each schedule, in the table `meta` of shard 0. Format: docs/formats/tables.md.
 #pragma once
 
 #include <optional>

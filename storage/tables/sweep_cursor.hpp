@@ -1,4 +1,4 @@
-// What stored_message::sweep_cursor has. Format: docs/formats/journal.md.
+// The contents of stored_message::sweep_cursor. Format: docs/formats/journal.md.
 #pragma once
 
 #include <cstddef>

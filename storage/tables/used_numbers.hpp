@@ -1,5 +1,5 @@
-// Tells without a read that a number is new. Numbers come nearly in order, so one high-water mark would do, but for those that were
-// overtaken. Here each remainder has its own mark. Thread-safe.
+// Detects unused numbers without a read. Numbers arrive only nearly in order, so a single high-water mark is not enough: each remainder has
+// its own. Thread-safe.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@ namespace crema::storage {
 
 class used_numbers {
  public:
-  /// Before all else.
+  /// Must be the first call.
   void add_all_up_to(std::uint64_t highest) noexcept {
     for (auto& mark : marks_) mark = highest;
   }

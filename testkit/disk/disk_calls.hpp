@@ -1,5 +1,5 @@
-// What file_calls.cpp asks of the disk before it makes a call. An answer is what the caller gets, errno set; nothing: make the call, it is
-// none of the disk's. Any thread.
+// The hooks through which file_calls.cpp offers each call to the faulty disk. A returned value is the call's result, with errno set.
+// nullopt means that the file is not on that disk, and the real call is made. Thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -13,7 +13,7 @@ namespace crema::testing {
 struct disk_calls {
   /// Does nothing. It is defined beside the replaced calls, so that the linker takes them from a static library.
   static void link_file_calls() noexcept;
-  /// False, at the price of a load: there is no disk.
+  /// Whether a faulty disk exists. Costs one load.
   static bool active() noexcept;
 
   static std::optional<int> open_at(int directory, const char* path, int flags, mode_t mode);

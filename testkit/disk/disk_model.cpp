@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t sector_bytes = 512;
 
-// Only for what the test's own machine refuses; it ends the test.
+// For failures of the real file system only. Ends the test.
 void require(bool done, const std::string& doing) {
   if (!done) throw std::system_error(errno, std::generic_category(), "faulty disk: cannot " + doing);
 }
@@ -37,7 +37,7 @@ std::uint64_t size_of(int file) {
   return static_cast<std::uint64_t>(s.st_size);
 }
 
-// A descriptor of one's own only where the given one cannot be read: to close it would drop the record locks on the file.
+// Opens a second descriptor only if the given one is not readable, because closing it drops the file's record locks.
 std::string read_at(int file, std::uint64_t at, std::uint64_t bytes) {
   std::string text(bytes, '\0');
   if (bytes == 0) return text;
@@ -116,7 +116,7 @@ bool fate::keeps_growth() { return random_ ? random_->one_in(2) : kept_; }
 std::vector<std::pair<std::size_t, std::size_t>> fate::kept_parts(std::uint64_t at, std::size_t bytes) {
   if (keeps()) return {{0, bytes}};
   if (!random_ || !random_->one_in(3)) return {};
-  // Whatever the length, as many draws: a process id has one digit or more, and what follows must not depend on it.
+  // The number of random draws must not depend on the length, which varies with the digits of a process id.
   if (random_->one_in(2)) return {{0, 1 + random_->below(std::max<std::size_t>(bytes, 2) - 1)}};
   std::vector<std::pair<std::size_t, std::size_t>> parts;
   for (std::size_t from = 0; from < bytes;) {
@@ -226,8 +226,8 @@ void disk_model::abandon(node_id id) {
   for (auto& c : at(id).changes) c.abandoned = true;
 }
 
-// Of a rename between two directories, the sync of the one makes the new name durable, and the old one may stay beside it. The old one is
-// never gone before the new one is there.
+// For a rename across directories, syncing one directory makes the new name durable, and the old name may survive too. The old name never
+// disappears before the new one is durable.
 void disk_model::sync_directory(node_id id) {
   std::vector<name_change> left;
   for (auto& c : names_) {
@@ -302,7 +302,7 @@ void disk_model::restart(fate f) {
   load();
 }
 
-// Each directory once: where renames of directories were kept out of order, it may have two names.
+// Visits each directory once. It may have two names if renames survived out of order.
 void disk_model::build(node_id id, const fs::path& path, const directories& wanted, fate& f) {
   const auto names = wanted.find(id);
   if (names == wanted.end()) return;

@@ -1,8 +1,8 @@
-// What of the files below a directory is on the platter, and what only in the memory of a machine whose power may go.
+// Models which changes below a directory are durable, and which would be at risk in a power failure.
 //
-// The real files have everything. For each change that is not synced the model keeps what undoes it and what does it again, so its memory
-// is what was written since the last sync. A file that lost its name may get it back: until the name is gone for good, the file is kept
-// under its number in a directory beside the root, so that it is the same inode after a restart. Who calls it has a lock.
+// The real files contain all changes. The model keeps undo and redo data for each unsynced change, so its memory grows with the writes
+// since the last sync. Until an unlink is durable, the file is kept under its number in a directory beside the root, so that a restart can
+// restore the same inode. The caller must hold the lock.
 #pragma once
 
 #include <sys/stat.h>
@@ -24,21 +24,21 @@ namespace crema::testing {
 using node_id = std::uint64_t;
 inline constexpr node_id no_node = 0, root_node = 1;
 
-/// Of a file's bytes or size, not known to be durable. Undone from the last to the first.
+/// An unsynced change of a file's bytes or size. Changes are undone in reverse order.
 struct file_change {
   enum class kind { write, cut_to, grow_to };
   kind what = kind::write;
   std::uint64_t at = 0;
-  std::string before, after;  ///< from `at`; of cut_to the bytes that went
+  std::string before, after;  ///< starting at `at`; for cut_to, the truncated bytes
   std::uint64_t size_before = 0, size_after = 0;
-  bool durable = false;    ///< in the list only because of what lies below it
+  bool durable = false;    ///< listed only because of the unsynced changes beneath it
   bool abandoned = false;  ///< a sync of it failed: no later one makes it durable
 };
 
 struct disk_node {
   bool is_directory = false;
   mode_t mode = 0;
-  std::uint64_t allocated_bytes = 0;  ///< up to there it grows without taking room
+  std::uint64_t allocated_bytes = 0;  ///< the file can grow to this size without using more space
   std::deque<file_change> changes;
 };
 
@@ -48,20 +48,20 @@ struct place {
   auto operator<=>(const place&) const = default;
 };
 
-/// A name that was given or taken, not known to be durable.
+/// An unsynced creation or removal of a name.
 struct name_change {
   place at;
   node_id node = no_node;     ///< what it names now; no_node: nothing
   std::optional<place> from;  ///< of a rename
 };
 
-/// What becomes of each change that was not synced.
+/// Decides which unsynced changes survive.
 class fate {
  public:
   static fate all(bool kept) { return fate(kept); }
   static fate of_seed(std::uint64_t seed) { return fate(chance(seed)); }
 
-  /// How many of these name changes, in their order; nothing: each has its own fate.
+  /// How many of the name changes survive, as a prefix. nullopt: each is decided separately.
   std::optional<std::size_t> names_in_order(std::size_t many);
   bool keeps();
   /// The parts of a write that are kept, as [from, to) within it.
@@ -79,7 +79,7 @@ class fate {
 
 class disk_model {
  public:
-  /// What is there is durable.
+  /// Existing files are durable.
   explicit disk_model(const std::filesystem::path& root);
   ~disk_model();
   disk_model(const disk_model&) = delete;
@@ -88,22 +88,22 @@ class disk_model {
   /// no_node: it is not on the disk.
   node_id find(const struct stat& s) const;
   disk_node& at(node_id id) { return nodes_.at(id); }
-  /// Nothing where the path's directory is not on the disk.
+  /// Returns nullopt if the path's directory is not on the disk.
   std::optional<place> place_of(int directory, const char* path) const;
 
   node_id add_node(const struct stat& s);
   void add(name_change c) { names_.push_back(std::move(c)); }
-  /// Before its name goes: the file stays, as the name may come back.
+  /// Preserves a file before it is unlinked, since the unlink may be lost.
   void keep(int directory, const char* path, node_id id);
 
-  /// What a change of [at, at + bytes) or of the size takes away. The change itself comes after it.
+  /// Saves the data that a write or a size change will overwrite. Call it before the change.
   file_change before_write(int file, std::uint64_t at, std::string_view bytes) const;
   file_change before_resize(int file, file_change::kind what, std::uint64_t size_after) const;
   void add(node_id id, file_change c);
 
   void sync_file(node_id id);
   void sync_directory(node_id id);
-  /// A sync failed: what it was to make durable stays unsynced.
+  /// After a failed sync, marks the pending changes as permanently unsynced.
   void abandon(node_id id);
 
   /// A file of the disk that is open or mapped in this process; empty: none.

@@ -18,7 +18,7 @@ namespace crema::testing {
 namespace {
 
 constinit std::mutex the_mutex;           // held during each operation of the disk
-thread_local bool past_the_disk = false;  // this thread is the disk at work
+thread_local bool past_the_disk = false;  // this thread is inside the faulty disk
 
 class at_work {
  public:
@@ -36,7 +36,7 @@ int failed(int error) {
   return -1;
 }
 
-// What an operation does. One that is under way when the power goes takes effect as far as it is not synced, and fails.
+// The effect of an operation. One that is interrupted by a power cut takes effect unsynced, and fails.
 struct turn {
   std::uint64_t number = 0;
   int error = 0;
@@ -82,7 +82,7 @@ struct faulty_disk::state {
     struct stat s {};
     return fstatat(directory, path, &s, AT_SYMLINK_NOFOLLOW) == 0 ? model.find(s) : no_node;
   }
-  /// How much of what ends at `end` fits, of `bytes`; and takes the room for it.
+  /// Returns how many of the `bytes` that end at `end` fit, and reserves that space.
   std::size_t take_room(disk_node& n, std::uint64_t end, std::size_t bytes) {
     if (end <= n.allocated_bytes) return bytes;
     const auto wanted = end - n.allocated_bytes;

@@ -1,5 +1,5 @@
-// Stands before the C library's calls that change files: the program's own functions come first, also for shared libraries. Each asks the
-// disk, if there is one; else it is the kernel's call. C's stdio writes past it, so fopen only sees what an open does.
+// Interposes the C library's functions that modify files, also for shared libraries. Each offers the call to the faulty disk, if there is
+// one, or else makes the system call. C's stdio bypasses these writes, so only the open of an fopen is seen.
 #include <sys/sendfile.h>
 #include <sys/uio.h>
 
@@ -96,7 +96,7 @@ mode_t mode_of(int flags, va_list more) {
   return given ? va_arg(more, mode_t) : 0;
 }
 
-// As write() does, so that what is copied to the disk is known to it.
+// Copies with write(), so that the disk model sees the data.
 ssize_t copy_by_writing(int from, off_t* from_at, int to, off_t* to_at, std::size_t count) {
   std::array<char, 65536> buffer{};
   const auto wanted = std::min(count, buffer.size());

@@ -1,4 +1,4 @@
-// The kernel's file calls, past whatever stands before the C library's. As there: -1 and errno.
+// Raw system calls that bypass the interposed functions. They report errors by -1 and errno.
 #pragma once
 
 #include <fcntl.h>

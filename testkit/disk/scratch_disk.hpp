@@ -1,5 +1,5 @@
-// A faulty disk with a directory for it. Its files are in memory where the system has a place for that: what is durable is the disk's
-// business, and a real file system would wait for its own journal at each rename.
+// A faulty disk with a temporary directory, on a memory file system if there is one. Durability is simulated anyway, and a real file system
+// would wait for its journal on each rename.
 #pragma once
 
 #include <unistd.h>
@@ -15,7 +15,7 @@ namespace crema::testing {
 
 inline std::filesystem::path scratch_place() {
   constexpr auto in_memory = "/dev/shm";
-  // A container's has 64 MiB, which is less than a store keeps free.
+  // In a container it has 64 MiB, which is less than a store keeps free.
   const bool will_do = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
   return will_do ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
 }

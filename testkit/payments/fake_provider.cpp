@@ -29,7 +29,7 @@ fake_makers fake_providers(const standing_orders& standing) {
           {"toss", [standing](testing::outside_world& world) { return make_fake_toss(world, standing); }}};
 }
 
-// A checkout that lasts a second expires while faults strike.
+// A checkout that lasts a second expires while faults fire.
 std::map<std::string, std::vector<setting_value>> payment_settings() {
   return {{"payment.provider", {std::string("stripe"), std::string("toss")}},
           {"payment.expiryMs", {std::int64_t{1000}, std::int64_t{900'000}}},
@@ -126,7 +126,7 @@ void fake_provider::settle_refund(ledger_payment& p, ledger_refund& r, refund_st
   if (world_.one_in(2)) manage(p.reference, some_time(48h), "retry-refund", json::object());
 }
 
-// The request may be refused or lost: the manager does not insist.
+// The request may be rejected or lost, and is not retried.
 void fake_provider::manage(const std::string& reference, milliseconds delay, const std::string& action, const json& body) {
   http_request request{"POST", checkout_path(reference) + "/" + action, {{"Content-Type", "application/json"}}, body.dump()};
   world_.after(delay, [this, request = std::move(request), action] {

@@ -1,4 +1,4 @@
-// What the fake Stripe and the fake Toss share: the ledger, the customers who come to the payment pages, the shop's manager, and the
+// The base of the fake Stripe and the fake Toss: the ledger, the customers who come to the payment pages, the shop's manager, and the
 // comparison of the ledger with the system. They speak HTTP only, so the real requests, readers and signature checks run.
 #pragma once
 
@@ -22,7 +22,7 @@ struct checkout;
 
 namespace crema::sim {
 
-/// The price of each order that stands, in minor units, by the number of its checkout.
+/// The price of each order still in effect, in minor units, by the number of its checkout.
 using standing_orders = std::function<std::map<std::uint64_t, std::int64_t>(const testing::system_data&)>;
 
 /// Of both providers.
@@ -37,7 +37,7 @@ class fake_provider : public testing::fake_service {
  public:
   /// The manager retries or waives each refund that the system shows as failed. No refund fails any more.
   void begin_quiet_day() final;
-  /// Each order that stands is paid once. All other money has been returned, or a manager has waived its failed refund.
+  /// Each order still in effect is paid once. All other money has been returned, or a manager has waived its failed refund.
   void check(const testing::system_data& end) const final;
 
  protected:
@@ -51,7 +51,7 @@ class fake_provider : public testing::fake_service {
   };
   /// Confirming: the customer has done everything, and no money has moved yet.
   enum class payment_state : std::uint8_t { open, confirming, paid, declined, expired };
-  /// One payment page, and what became of it.
+  /// One payment session and its outcome.
   struct ledger_payment {
     std::string id, reference, currency;
     std::int64_t amount = 0;

@@ -67,7 +67,7 @@ class fake_toss final : public fake_provider {
       change(p, payment_state::declined);
       return send_back(p.cancel_url + "&code=REJECT_CARD_COMPANY&message=Declined&orderId=" + p.reference);
     }
-    p.state = payment_state::confirming;  // no webhook tells of this
+    p.state = payment_state::confirming;  // no webhook reports this
     expire_after(p, 10min);
     send_back(p.success_url + "&paymentKey=" + p.id + "&orderId=" + p.reference + "&amount=" + std::to_string(p.amount));
   }

@@ -1,4 +1,4 @@
-// Actions that wait for their time.
+// A queue of scheduled actions.
 #pragma once
 
 #include <chrono>
@@ -32,7 +32,7 @@ class agenda {
       running_at_ms_.reset();
     }
   }
-  /// Nothing: no action waits.
+  /// nullopt: no action waits.
   std::optional<std::chrono::milliseconds> until_next() const {
     if (actions_.empty()) return std::nullopt;
     return std::chrono::milliseconds(actions_.begin()->first.first - now_ms());

@@ -1,4 +1,4 @@
-// One request as its sender knows it, however often it was sent.
+// A client's record of one request, across all its attempts.
 #pragma once
 
 #include <array>
@@ -12,10 +12,10 @@
 
 namespace crema::sim {
 
-/// The first answer 2xx.
+/// The first 2xx response.
 struct grant {
   unsigned status = 0;
-  std::string location;                  ///< path of what was made; empty unless 201
+  std::string location;                  ///< path of the created resource; empty unless 201
   std::optional<std::uint64_t> version;  ///< ETag
   nlohmann::json body;
 };
@@ -34,16 +34,16 @@ struct asked {
   bool keyed = false;                     ///< under an Idempotency-Key of its own
   std::optional<std::uint64_t> if_match;  ///< the version that it must meet
   int sent = 0;
-  int refused = 0;           ///< so many of these were answered with `outcome: not-done`
+  int refused = 0;           ///< how many attempts returned `outcome: not-done`
   unsigned last_status = 0;  ///< 0: never answered
   std::optional<grant> granted;
-  const record_type* command = nullptr;  ///< as its wish has it
-  std::string last_problem;              ///< the detail of the last answer that was no success
+  const record_type* command = nullptr;  ///< copied from the operation
+  std::string last_problem;              ///< the detail of the last error response
   std::optional<missed_row> missed;
 
   std::string key() const { return "sim-" + std::to_string(number); }
   trace_context trace() const;
-  /// Which one a trace id belongs to.
+  /// The request number that a trace id carries.
   static std::size_t number_of(const std::array<std::uint8_t, 16>& trace_id) noexcept;
 };
 

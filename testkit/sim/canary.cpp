@@ -39,7 +39,7 @@ struct row_before {
 };
 using commit_before = std::vector<row_before>;
 
-// Remembers how the last commit found what it changed.
+// Saves the values that the last commit overwrote.
 class remembering_transaction final : public wrapping_transaction {
  public:
   remembering_transaction(std::unique_ptr<transaction> below, commit_before& last) : wrapping_transaction(std::move(below)), last_(last) {}
@@ -85,7 +85,7 @@ class disk_that_answers_too_soon final : public sick_disk {
   commit_before last_;
 };
 
-// Some of what is erased from the outbox stays there.
+// Ignores some deletions from the outbox.
 class clinging_transaction final : public wrapping_transaction {
  public:
   clinging_transaction(std::unique_ptr<transaction> below, std::uint64_t& erased)

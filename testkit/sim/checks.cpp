@@ -37,7 +37,7 @@ std::map<aggregate_name, std::vector<const journal_record*>> by_aggregate(const 
   return all;
 }
 
-/// The aggregate's state at a version; an empty value where its journal does not come so far.
+/// The aggregate's state at a version; an empty value if it never reached that version.
 value state_at(const final_state& end, const aggregate_name& who, const std::vector<const journal_record*>& records,
                std::uint64_t version) {
   const auto& context = end.system.contexts[who.first];
@@ -63,7 +63,7 @@ json fields_of(const value& v) {
   return json::parse(text + "}");
 }
 
-/// Where its effect must be: what it made, or what it was sent to.
+/// The resource that the request created or targeted.
 std::string subject_of(const asked& a) { return a.granted->location.empty() ? resource_path(a.path) : a.granted->location; }
 
 /// Whether the record may be what a failed chain leaves (`recording_if_refused`), and not the request's success.
@@ -147,7 +147,7 @@ void check_effects_once(const final_state& end, findings& found) {
     const auto number = asked::number_of(r.trace.trace_id);
     if (r.idempotency) keyed[number].push_back(&r);
     if (r.compensating || r.causation != 0 || r.held || r.events.empty() || r.version != r.events.size()) continue;
-    // Nodes ask each other again, and each refusal that is part of the history is there.
+    // Nodes retry forwarded requests, and each attempt may record its rejection.
     ++(end.of_cluster && may_be_refusal(end, r) ? maybe_made : made)[{number, r.subject.context}];
   }
   for (const auto& a : end.requests) {
@@ -174,7 +174,7 @@ void check_refusals(const final_state& end, findings& found) {
   for (const auto& a : end.requests)
     if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
   for (const auto& r : end.journal) {
-    // Not the step of a partner, which is undone; nor a refusal that is kept as history.
+    // Excludes partners' steps, which are undone, and recorded rejections.
     const bool answers_request = r.causation == 0 && !r.held && !may_be_refusal(end, r);
     const auto number = asked::number_of(r.trace.trace_id);
     found.expect(!answers_request || !refused.contains(number), "request ", number, " was refused for certain, and record ", r.sequence,
@@ -183,7 +183,7 @@ void check_refusals(const final_state& end, findings& found) {
 }
 
 void check_messages_once(const final_state& end, findings& found) {
-  std::map<storage::outbox_ref, int> completed;  // of all that was put
+  std::map<storage::outbox_ref, int> completed;  // an entry for every message sent
   std::map<std::pair<std::int64_t, storage::message_id>, int> fired;
   for (const auto& r : end.journal) {
     for (const auto& m : r.messages) {

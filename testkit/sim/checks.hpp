@@ -1,4 +1,4 @@
-// What must be true of every run, whatever the system: each check is one function, reads only, and adds a sentence for what it finds.
+// Invariants of every run, for any system. Each check is a read-only function that reports violations.
 #pragma once
 
 #include <vector>
@@ -12,39 +12,38 @@ namespace crema::sim {
 /// Every record, in log order.
 std::vector<storage::journal_record> read_journal(const storage::store& store, const system_declaration& system);
 
-/// Every request was answered once; one whose connection broke with the node, at most once and never with a yes.
+/// Every request got exactly one response. If its connection broke with the node, it got at most one, and no success.
 void check_exchanges(const std::vector<exchange_ptr>& all, findings& found);
-/// What was answered 2xx is in the journal, as it was answered.
+/// Every 2xx response matches a record in the journal.
 void check_acknowledged(const final_state& end, findings& found);
-/// A read missed an aggregate that had been answered only if that was archived, or changed in a field of the finder.
+/// A read missed an acknowledged aggregate only if it was archived, or changed in a field of the finder.
 void check_reads(const final_state& end, findings& found);
-/// A key was used for one record; a request that was not repeated made one thing at the most.
+/// An idempotency key has one record, and a request without retries has at most one effect.
 void check_effects_once(const final_state& end, findings& found);
-/// A request that was refused for certain, each time that it was sent, was never carried out.
+/// A request whose attempts were all definitely rejected was never executed.
 void check_refusals(const final_state& end, findings& found);
-/// Every durable message was settled once, and was put before.
+/// Every durable message was consumed exactly once, after it was sent.
 void check_messages_once(const final_state& end, findings& found);
-/// Between each sender and receiver, messages were consumed in the order in which they were put.
+/// Between each sender and receiver, messages were consumed in the order in which they were sent.
 void check_order(const final_state& end, findings& found);
-/// Each aggregate is the fold of its journal, and what is gone is not shown.
+/// Each aggregate's state is the fold of its events, and archived aggregates are not shown.
 void check_folds(const final_state& end, findings& found);
-/// Every notification was delivered, under the name of its message, and none that is not in the journal.
+/// Exactly the notifications in the journal were delivered, each under its message's id.
 void check_letters(const final_state& end, findings& found);
 /// Each request to a service, except a GET, is the stored request of a call that was durable and released before the request left. No
 /// two calls have one key.
 void check_calls(const final_state& end, findings& found);
 /// The record that takes a call out of the outbox has at most one result, which goes to the caller.
 void check_results(const final_state& end, findings& found);
-/// Nobody's message was given up.
 void check_no_dead_letters(const final_state& end, findings& found);
-/// What must agree by the declaration does, and the node says so with the same sums.
+/// All books balance, and the node reports the same sums.
 void check_books(const final_state& end, findings& found);
-/// What `crema verify` finds: checksums, rows, index entries, outbox, views made again …
+/// Runs the checks of `crema verify`: checksums, rows, index entries, outbox, rebuilt views …
 void check_verify(const final_state& end, findings& found);
 
-/// Those that look at all shards together.
+/// Runs the checks that span all shards.
 void check_system(const final_state& end, findings& found);
-/// Those that look at one shard.
+/// Runs the checks of one shard.
 void check_shard(const final_state& end, findings& found);
 
 }  // namespace crema::sim

@@ -1,7 +1,7 @@
-// What goes wrong in a run: a list drawn from its seed, which can also be given and made shorter. Pure.
+// The faults of a run. The list is generated from the seed or given explicitly, and can be shrunk. Pure.
 //
-// Some kinds are done to the node from outside (killed actors, the disk, the clock); the injected ones are put on its own fault board. Some
-// strike files, and only where the node has some; the last ones strike clusters and external services.
+// Some kinds act on the node from outside (killed actors, the disk, the clock); the injected kinds use its own fault registry. Others apply
+// only to files, clusters or external services.
 #pragma once
 
 #include <cstdint>
@@ -31,39 +31,39 @@ enum class fault_kind : std::uint8_t {
   clock_forward,  ///< the wall clock jumps
   clock_back,
   stop_context,  ///< for a while
-  sink_fails,    ///< notifications are not taken for a while
+  sink_fails,    ///< notifications fail for a while
   inject_crash,  ///< an entity ends in the middle of a message
   inject_throw,
   inject_slow,
   inject_hang,
-  inject_drop,  ///< on the link between two contexts
+  inject_drop,  ///< on the route between two contexts
   inject_delay,
   inject_repeat,
   inject_reorder,
   inject_full,   ///< a mailbox
   inject_stall,  ///< a projector
-  cut_power,     ///< in the middle of a file operation soon, and maybe of the start that follows
-  fail_file,     ///< a file operation soon, for want of room or for no reason
+  cut_power,     ///< during an upcoming file operation, and maybe again during the restart
+  fail_file,     ///< an upcoming file operation fails, for lack of space or spuriously
   flip_bit,      ///< of the log and of the data file, while no node runs
-  cut_node,      ///< a node from all others, for a while
+  cut_node,      ///< isolates a node for a while
   cut_link,      ///< from one node to another, but not back
   pause_node,
-  hand_over,       ///< whoever leads asks another node to
-  skip_to_timer,   ///< time passes until a timer is about to go off, so that it races with requests. draw_faults() never draws it, or those
-                   ///< below
-  lose_requests,   ///< from now on, some requests to external services do not arrive, or get 503
-  lose_responses,  ///< some are carried out, and the response is lost or is a proxy's 502
-  slow_service,    ///< some run for seconds, so that a repetition meets them
-  store_errors,    ///< some get an internal error that is stored under their key; most are carried out later
-  lose_webhooks,   ///< some are never sent
+  hand_over,         ///< the leader transfers its leadership
+  skip_to_timer,     ///< skips to just before a timer fires, so that it races with requests
+                     ///< draw_faults() never draws skip_to_timer or the kinds below.
+  lose_requests,     ///< from now on, some requests to external services do not arrive, or get 503
+  lose_responses,    ///< some are carried out, and the response is lost or is a proxy's 502
+  slow_service,      ///< some run for seconds, so that a repetition meets them
+  store_errors,      ///< some get an internal error that is stored under their key; most are carried out later
+  lose_webhooks,     ///< some are never sent
   shuffle_webhooks,  ///< some come late or twice
   service_outage,    ///< services stop responding, and minutes or days pass before they are back
 };
 
 struct fault {
   fault_kind kind{};
-  std::uint64_t step = 0;  ///< of the schedule, at which it strikes
-  std::uint64_t pick = 0;  ///< whom or how long, whatever the kind makes of it
+  std::uint64_t step = 0;  ///< the scheduler step at which it fires
+  std::uint64_t pick = 0;  ///< selects the target or duration, depending on the kind
   friend bool operator==(const fault&, const fault&) = default;
 };
 using fault_list = std::vector<fault>;
@@ -73,18 +73,18 @@ std::string to_text(const fault_list& faults);
 /// Throws std::invalid_argument with a sentence that names what cannot be read.
 fault_list parse_faults(std::string_view text);
 std::string_view name_of(fault_kind kind) noexcept;
-/// Whether it is put on the node's fault board, under this name; empty: it is done from outside.
+/// The kind's name in the node's fault registry. Empty if it is applied from outside.
 std::string_view board_name_of(fault_kind kind) noexcept;
 const std::vector<fault_kind>& all_fault_kinds();
-/// Whether it goes on for a while, and then has to be mended.
+/// Whether the fault persists until it is healed.
 bool lasts(fault_kind kind) noexcept;
 
-/// Whether it strikes some of the requests or webhooks of external services, from its step on.
+/// Whether it affects some of the requests or webhooks of external services, from its step on.
 bool is_service_lie(fault_kind kind) noexcept;
 
-/// Where a system runs: the store of one node is in memory or has files, those of a cluster have them always.
+/// Where a system runs. A single node's store is in memory or in files; a cluster always uses files.
 enum class place : std::uint8_t { in_memory, on_files, on_cluster };
-/// In the order of their steps. A run has a taste: only some kinds, few or many; often what strikes just that place.
+/// Returns faults in step order. Each run uses a random subset of kinds and a random density, often favoring kinds specific to `where`.
 fault_list draw_faults(testing::chance& random, std::uint64_t steps, place where);
 
 }  // namespace crema::sim

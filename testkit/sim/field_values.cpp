@@ -38,7 +38,7 @@ const resource_declaration* collection_named_by(const field_spec& f, const syste
   return nullptr;
 }
 
-// What a type's own range gives is no limit that anybody has declared.
+// The range of the member's type does not count as a declared limit.
 bool is_declared_limit(std::int64_t limit) {
   constexpr std::int64_t largest = 1'000'000'000'000'000;  // sums of it still fit
   constexpr std::array<std::int64_t, 3> of_types{INT32_MIN, INT32_MAX, UINT32_MAX};

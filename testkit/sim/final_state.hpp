@@ -1,4 +1,4 @@
-// What there is when a run has come to rest: rows, views, journal, letters, and what people were told. For checks.
+// The input of the checks, once a run is quiescent: rows, views, journal, notifications, and the clients' responses.
 #pragma once
 
 #include <limits>
@@ -28,7 +28,7 @@ struct final_state {
   const std::vector<asked>& requests;
   const std::vector<testing::recording_sink::letter>& letters;
   bool of_cluster = false;
-  bool refusal_may_be_one_event = false;                                  ///< as the story says
+  bool refusal_may_be_one_event = false;                                  ///< copied from the workload
   std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
   testing::virtual_node* node = nullptr;
   std::vector<sent_request> sent = {};        ///< to external services
@@ -44,7 +44,7 @@ struct final_state {
       if (v.name == name) return read<Row>({true, v.index});
     throw std::logic_error("there is no view '" + std::string(name) + "'");
   }
-  /// Every event of a type that was recorded, whether it counted or was taken back.
+  /// Every recorded event of a type, including undone ones.
   template <record Event>
   std::vector<std::pair<std::uint64_t, Event>> recorded() const {
     std::vector<std::pair<std::uint64_t, Event>> all;

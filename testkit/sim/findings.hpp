@@ -1,4 +1,4 @@
-// What a run's checks did not like: one sentence each. Empty: all is well.
+// The violations that a run's checks found, one sentence each. Empty if the run passed.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@ namespace crema::sim {
 
 class findings {
  public:
-  /// One who looks for more than these has seen enough.
+  /// Further violations are dropped.
   static constexpr std::size_t kept_max = 20;
 
   template <class... Parts>

@@ -10,7 +10,7 @@ namespace {
 
 testing::chance chance_of_wish(std::uint64_t seed, std::size_t position) { return testing::chance(seed * 1'000'003 + position); }
 
-// Nobody is told the number of an aggregate that a policy or an ask makes. By default it has its sender's number.
+// Clients never learn the number of an aggregate that a policy or an ask creates. By default it has its sender's number.
 std::vector<std::string> collections_that_number(const context_declaration& wanted, const system_declaration& system) {
   std::vector<const context_declaration*> found{&wanted};
   const auto add = [&](const context_declaration* sender) {
@@ -32,7 +32,7 @@ std::vector<std::string> collections_that_number(const context_declaration& want
   return collections;
 }
 
-// Nothing: no aggregate is known in these collections.
+// nullopt: no aggregate is known in these collections.
 std::optional<std::uint64_t> some_number(const std::vector<std::string>& collections, const knowledge& known, testing::chance& random) {
   if (collections.empty() || random.one_in(20)) return 1 + random.below(2 + known.wished / 8);
   const auto from = known.made.find(collections[random.below(collections.size())]);
@@ -44,7 +44,7 @@ std::optional<std::uint64_t> some_number(const std::vector<std::string>& collect
 
 }  // namespace
 
-// Each seed has its own mix of commands, and leaves some out: with a removal in every mix, nothing would grow old.
+// Each seed has its own mix of commands, and leaves some out: with a removal in every mix, no aggregate would live long.
 generated_wishes::generated_wishes(const system_declaration& system, const chosen_values& chosen, std::string currency, std::uint64_t seed,
                                    std::optional<std::vector<std::size_t>> kept)
     : system_(system), chosen_(chosen), currency_(std::move(currency)), seed_(seed), kept_(std::move(kept)) {

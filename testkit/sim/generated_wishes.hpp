@@ -1,4 +1,4 @@
-// What the people of a run want, made from the declaration alone: each HTTP verb and action of each context, with generated bodies.
+// Generates client operations from the declaration: each HTTP verb and action of each context, with generated bodies.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@
 
 namespace crema::sim {
 
-/// The `next` of a story. Each wish has random numbers of its own, so leaving one out changes the others as little as possible.
+/// A workload's `next` function. Each operation has its own random source, so omitting one changes the others as little as possible.
 class generated_wishes {
  public:
-  /// `system` has a verb. It and `chosen` outlive this.
-  /// `kept`: the positions of the wishes that are made, from 1, ascending; a read takes the place of each other one. Nothing: all.
+  /// `system` must declare a verb, and it and `chosen` must outlive this object. `kept` lists the operations to send, from 1, ascending;
+  /// the others are replaced by reads. nullopt keeps all.
   generated_wishes(const system_declaration& system, const chosen_values& chosen, std::string currency, std::uint64_t seed,
                    std::optional<std::vector<std::size_t>> kept);
 
@@ -33,7 +33,7 @@ class generated_wishes {
   std::string currency_;
   std::uint64_t seed_;
   std::optional<std::vector<std::size_t>> kept_;
-  std::vector<route> routes_;  // each as often as it weighs
+  std::vector<route> routes_;  // each is repeated according to its weight
 };
 
 }  // namespace crema::sim

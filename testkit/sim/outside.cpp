@@ -74,7 +74,7 @@ void outside::send_when_recorded(system_declaration& system) {
     for (auto& call : system.contexts[context].service->calls)
       call.make_request = [this, context = context, make = call.make_request](const void* c, const call_context& x) {
         auto request = make(c, x);
-        // Its record is taken for durable: only one that is lost afterwards gives the canary away.
+        // Its record is assumed to be durable, so the canary is detected only if that record is later lost.
         send({context, request, 0, std::numeric_limits<std::uint64_t>::max()}, visitor_patience, [](const exchange_report&) {});
         return request;
       };

@@ -1,5 +1,5 @@
-// The external services of a run, and the network between them and the nodes. The fakes are honest; the faults of services are made here.
-// It checks what only a service can see: each try of a key has the same bytes, and none comes after the key is forgotten.
+// The external services of a run, and the network between them and the nodes. The fakes behave correctly, and this class adds the faults.
+// It checks what only a service can see: each attempt of a key has the same bytes, and none comes after the key is forgotten.
 #pragma once
 
 #include <chrono>
@@ -42,15 +42,15 @@ class outside final : public testing::outside_world {
   /// For the canary call_before_commit.
   void send_when_recorded(system_declaration& system);
 
-  /// Does what is due. Webhooks and browsers come to any of the doors.
+  /// Runs the due actions. Webhooks and browsers may reach any node.
   void take_step(const std::function<std::vector<transport*>()>& doors);
-  /// Nothing: it waits for no time.
+  /// Returns nullopt if no action is scheduled.
   std::optional<std::chrono::milliseconds> until_next() const { return agenda_.until_next(); }
   bool waits_for_a_node() const noexcept { return !visits_.empty(); }
   /// When the last action that a fake has planned is due, since the run began.
   std::int64_t planned_until_ms() const noexcept { return planned_until_ms_; }
 
-  /// From now on, a fault of services strikes some requests or webhooks.
+  /// From now on, a fault of services affects some requests or webhooks.
   void begin(const fault& f) { one_in_[f.kind] = 2 + f.pick % 6; }
   void end_faults() { one_in_.clear(); }
   void set_reach(reach now) noexcept { reach_ = now; }
@@ -78,14 +78,14 @@ class outside final : public testing::outside_world {
   struct known_key {
     http_request request;
     std::int64_t forgotten_at_ms = 0;
-    std::optional<http_response> response = {};  // nothing: it is running
+    std::optional<http_response> response = {};  // nullopt: it is running
   };
   struct service {
     const context_declaration* declared = nullptr;
     std::unique_ptr<testing::fake_service> fake;
     std::map<std::string, known_key> keys = {};
   };
-  // One try of a call or a lookup.
+  // One attempt of a call or a lookup.
   struct attempt {
     service* to = nullptr;
     http_request request;

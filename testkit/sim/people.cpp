@@ -44,7 +44,7 @@ std::string in_url(const json& v) {
 people::people(const story& s, const system_declaration& system, std::uint64_t seed, bool faults, findings& found)
     : story_(s), system_(system), random_(seed), faults_(faults), found_(found), persons_(persons) {}
 
-// Who got no answer does not know what became of it. He asks again under his key, or lets it be.
+// Without a response, the outcome is unknown. The client retries under the same key, or gives up.
 void people::disconnect(person& p) {
   if (!p.x) return;
   const auto& a = asked_[*p.asking];
@@ -152,7 +152,7 @@ bool people::hear(std::int64_t now_ms) {
   return true;
 }
 
-// Statuses that a caller who does nothing wrong may meet.
+// The statuses that a correct client may receive.
 void people::expect_usual(const person& p, const asked& a, const http::response& r) {
   constexpr std::array usual{200U, 201U, 204U, 304U, 404U, 409U, 412U, 422U, 500U, 503U, 504U};
   const bool known = std::find(usual.begin(), usual.end(), r.status) != usual.end();
@@ -162,7 +162,7 @@ void people::expect_usual(const person& p, const asked& a, const http::response&
                 r.body);
 }
 
-// Whoever goes on from where events were seen sees them; ahead of the end the place is lost.
+// Resuming from an offset where events were seen must return them. An offset beyond the end is reported as lost.
 void people::expect_events(const person& p, const asked& a, const http::response& r) {
   const auto from = std::stoull(a.path.substr(follow_from.size()));
   const bool lost = r.status == 410 && from > p.events_floor;
@@ -189,16 +189,16 @@ void people::take_grant(asked& a, const http::response& r) {
   a.granted = std::move(now);
 }
 
-// Nobody has asked for it to go.
+// Whether no client has requested its removal.
 bool people::stays(const std::string& path) const {
   const auto known = versions_.find(path);
   return known != versions_.end() && known->second > 0;
 }
 
-// Whoever has been answered sees what he was answered, or something later.
+// A read must return the acknowledged version or a later one.
 void people::check_reading(const person& p, asked& a, const http::response& r) {
   if (faults_ && p.x->store_failed) return;
-  if (faults_ && p.x->lacked_majority) return;  // when it must not be refused, tests/sim/liveness.cpp checks
+  if (faults_ && p.x->lacked_majority) return;  // tests/sim/liveness.cpp checks when a read must succeed
   if (p.version_floor > 0 && stays(a.path)) {
     if (r.status == 404) a.missed = missed_row{a.path};
     found_.expect(r.status == 200 || r.status == 404, a.path, " had version ", p.version_floor, ", and is answered ", r.status);
@@ -243,7 +243,7 @@ wish people::look_around(person& p) {
   return {method::get, one->granted->location};
 }
 
-// A finder of its collection, with what it was answered: empty where there is none.
+// A finder query for a created resource, using the values in its response. Empty if the collection has no finder.
 wish people::search_for(person& p, const asked& made) {
   const auto collection = collection_of(made.granted->location);
   for (const auto& c : system_.contexts) {

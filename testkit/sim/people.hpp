@@ -1,5 +1,5 @@
-// Those who send requests: each waits for one answer at a time, some ask again under the same key when they got none. What can be seen
-// from outside is checked here, as it is seen.
+// The simulated clients. Each has one request in flight, and some retry under the same idempotency key if they get no response.
+// Client-visible guarantees are checked here, as responses arrive.
 #pragma once
 
 #include <chrono>
@@ -19,29 +19,29 @@ class people {
  public:
   people(const story& s, const system_declaration& system, std::uint64_t seed, bool faults, findings& found);
 
-  /// Somebody who waits for nothing asks, at any of the doors. False: all wait, or nobody has anything to ask.
+  /// An idle client sends a request to any node. Returns false if no client is idle or has a request to send.
   bool ask(const std::vector<transport*>& doors, std::int64_t now_ms);
-  /// Somebody reads the answer that is there for him. False: there is none.
+  /// A client reads its response. Returns false if none is ready.
   bool hear(std::int64_t now_ms);
-  /// Who has waited for too long, or whose connection broke, gives up.
+  /// Clients abandon requests that timed out or lost their connection.
   void lose_patience(std::int64_t now_ms);
-  /// From now on only what got no answer is asked again.
+  /// From now on, clients only retry unanswered requests.
   void wish_nothing_more() { wishing_ = false; }
-  /// Waits for nothing and wants nothing.
+  /// Whether no request is in flight or left to send.
   bool content() const;
 
   const std::vector<asked>& requests() const noexcept { return asked_; }
   const std::vector<exchange_ptr>& exchanges() const noexcept { return exchanges_; }
-  /// What was sent and heard, for the event hash.
+  /// All requests and responses, for the run's hash.
   const std::string& transcript() const noexcept { return transcript_; }
 
  private:
   struct person {
     std::optional<std::size_t> asking;  // index in asked_
-    exchange_ptr x;                     // none while `asking`: the connection broke, he will ask again
+    exchange_ptr x;                     // null while `asking`: the connection broke, and the client will retry
     std::int64_t patience_ends_ms = 0;
-    std::uint64_t version_floor = 0;  // of what he reads: that much was answered before he asked
-    std::uint64_t events_floor = 0;   // up to there events were seen before he asked
+    std::uint64_t version_floor = 0;  // the version acknowledged before this read began
+    std::uint64_t events_floor = 0;   // events up to here were seen before this read began
     std::optional<missed_row> must_find;
   };
 
@@ -56,7 +56,7 @@ class people {
   void check_reading(const person& p, asked& a, const http::response& r);
   std::string bytes_of(const asked& a) const;
   bool stays(const std::string& path) const;
-  /// The story builds on it: asked until it is granted.
+  /// The workload depends on its opening requests, so they are retried until they succeed.
   bool is_opening(const asked& a) const { return a.number <= story_.opening.size(); }
 
   const story& story_;
@@ -69,9 +69,9 @@ class people {
   std::vector<exchange_ptr> exchanges_;
   knowledge known_;
   std::map<std::string, std::uint64_t> versions_;  // by path: the highest that was answered; 0: it may be gone
-  std::size_t opening_ = 0;                        // how much of the story's opening was asked
+  std::size_t opening_ = 0;                        // opening requests sent so far
   bool wishing_ = true;
-  std::uint64_t next_event_ = 0;  // behind the last that was seen
+  std::uint64_t next_event_ = 0;  // the offset after the last event seen
   std::string transcript_;
 };
 

@@ -1,4 +1,4 @@
-// Makes the faults or the commands of a failing run fewer: what is left is needed for it to fail.
+// Shrinks the faults or commands of a failing run to a minimal failing list.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 
 namespace crema::sim {
 
-/// `fails` runs with a list. Halves are left out first, then single items; the answer fails, and none of it can be left out alone.
+/// `fails` tests a list. Removes halves first, then single items. The result still fails, and no single item can be removed from it.
 template <class Item, class Fails>
 std::vector<Item> shrink(std::vector<Item> items, const Fails& fails) {
   for (std::size_t size = std::max<std::size_t>(1, (items.size() + 1) / 2); !items.empty();) {

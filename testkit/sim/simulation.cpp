@@ -22,25 +22,25 @@ using testing::chance;
 
 namespace {
 
-constexpr std::uint64_t steps = 1500;                // of the schedule, while people have wishes
-constexpr std::uint64_t steps_of_schedules = 50;     // until one that is due has surely fired: rest does not wait for schedules
+constexpr std::uint64_t steps = 1500;                // scheduler steps during which clients send requests
+constexpr std::uint64_t steps_of_schedules = 50;     // enough for a due schedule to fire; quiescence does not wait for schedules
 constexpr milliseconds rest_limit{20 * 60 * 1000};   // of virtual time, without what is skipped for a timer
 constexpr std::chrono::hours timer_delay_max{6};     // a timer moves with the wall clock, and all jumps of a run are less than this
 constexpr std::chrono::minutes clock_error_max{25};  // with services: two clocks differ by less than the hour that calls leave as a margin
 constexpr std::chrono::hours service_retry_max{12};  // a call whose error is stored is repeated for days
-constexpr std::uint64_t rest_steps_max = 500000;     // who does not come to rest may also stand still in time
+constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
 
-// Streams of chance that do not disturb one another: a fault more or less leaves the people's wishes as they were.
+// Independent random streams: adding or removing a fault does not change the clients' operations.
 enum class stream : std::uint64_t { composition = 1, faults, people, schedule, disk, transport, skips, limits, services, lies };
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
-// How a run is furnished: some seeds have tiny limits, some write one record a commit, some put everybody to sleep.
+// A run's configuration. Some seeds use tiny limits, one record per commit, or passivation of every aggregate.
 struct furniture {
   actors::runtime_settings node;
   std::uint64_t ask_one_in = 1, commit_one_in = 1, time_one_in = 1, hear_one_in = 1;
 };
 
-// Mostly with short time-outs and pauses, so that calls are repeated while faults strike.
+// Mostly with short time-outs and pauses, so that calls are repeated while faults fire.
 void furnish_service(actors::context_settings& own, chance& random) {
   own.bulkhead = actors::service_bulkhead;
   if (!random.one_in(5)) own.bulkhead.call_timeout = milliseconds(random.between(30, 500));
@@ -57,7 +57,7 @@ furniture furnish(const story& s, std::uint64_t seed, const fault_list& faults) 
   auto& n = f.node;
   n.seed = seed;
   n.faults_enabled = std::any_of(faults.begin(), faults.end(), [](const auto& one) { return !board_name_of(one.kind).empty(); });
-  n.poison_attempts = 100;      // a message that is given up is a finding
+  n.poison_attempts = 100;      // a dead letter is a violation
   n.sort_rows_max = 1'000'000;  // checks read all rows of all shards as one page
   n.partitions = static_cast<std::uint16_t>(1U << random.below(3));
   n.batch_items_max = random.one_in(3) ? 1 : 4096;
@@ -114,7 +114,7 @@ class seeded_run {
 
   ~seeded_run() { site_.reset(); }  // its actors call the outside until they end
 
-  // Who reads is told what is damaged, but in no run is anything that somebody reads.
+  // Reading corrupt data throws, but no run should ever read any.
   run_result go() {
     try {
       site_ = make_site();
@@ -148,7 +148,7 @@ class seeded_run {
       for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
       come_to_rest(trouble);
     }
-    if (out_.found.none()) {  // still all true after a recovery
+    if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
       come_to_rest(trouble);
     }
@@ -175,7 +175,7 @@ class seeded_run {
     return make_one_node(p, plan_.on_files, plan_.shards, schedule_, out_.found);
   }
 
-  /// `pause` is what passes where nobody has anything to do.
+  /// If everything is idle, time advances by `pause`.
   void take_step(milliseconds pause) {
     ++out_.steps;
     people_.lose_patience(site_->now_ms());
@@ -191,7 +191,7 @@ class seeded_run {
     auto lacks = somebody_waits() ? "a client is still waiting" : site_->rest_lacks();
     return lacks.empty() && outside_.until_next() ? "a service still has something to do" : lacks;
   }
-  // Faults have ceased: within a bound of virtual time nothing is left to do. Pauses grow while there are only timers to wait for.
+  // After the faults end, the system must become quiescent within a bound of virtual time. Time steps grow while only timers remain.
   void come_to_rest(trouble& trouble) {
     constexpr milliseconds shortest{1}, longest{30000};
     const bool has_calls = outside_.has_services();
@@ -285,7 +285,7 @@ class seeded_run {
   people people_;
   std::int64_t began_ms_ = 0;                  // by the site's clock
   std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
-  std::unique_ptr<site> site_;                 // after the people: requests that it still has are theirs
+  std::unique_ptr<site> site_;                 // declared after the clients, whose requests it may still hold
   outside outside_;                            // after the site, whose clock a fake may read when it is made
 };
 

@@ -1,5 +1,5 @@
-// One system in the simulation: what its people want, and what must be true of it in the end. It is generated from the
-// declaration (generated_wishes.hpp), or written by hand, as in behaviors/cafeteria/tests/story.cpp.
+// A system's simulation workload: its clients' operations, and its final invariants. It is generated from the declaration
+// (generated_wishes.hpp), or written by hand, as in behaviors/cafeteria/tests/story.cpp.
 #pragma once
 
 #include <chrono>
@@ -22,21 +22,21 @@
 
 namespace crema::sim {
 
-/// What somebody asks for.
+/// A client operation.
 struct wish {
   http::method verb = http::method::get;
   std::string path;
   nlohmann::json body = {};              ///< null: none
-  const record_type* command = nullptr;  ///< what it stands for, if the story says so
+  const record_type* command = nullptr;  ///< its command type, if the workload names it
 };
 
-/// What people know: the numbers of what they were told was made, by collection; how many requests there were.
+/// The clients' shared knowledge: the numbers of created aggregates by collection, and the request count.
 struct knowledge {
   std::map<std::string, std::vector<std::uint64_t>> made;
   std::size_t asked = 0;
-  std::size_t wished = 0;  ///< of those, the ones that the story's `next` has made
+  std::size_t wished = 0;  ///< of those, the ones that the workload's `next` has made
 
-  /// The number of something in the collection, mostly of something recent; 1 where nothing is known.
+  /// The number of an aggregate in the collection, usually a recent one; 1 if none is known.
   std::uint64_t some(const std::string& collection, testing::chance& random) const {
     const auto at = made.find(collection);
     if (at == made.end() || at->second.empty()) return 1;
@@ -53,19 +53,19 @@ using fake_makers = std::map<std::string, std::function<std::unique_ptr<testing:
 struct story {
   std::string_view system;
   std::function<system_declaration()> declare;
-  /// The system's own settings, as this seed has them.
+  /// Chooses the system's own settings for this seed.
   std::function<void(system_settings& settings, testing::chance& random)> furnish;
-  std::vector<wish> opening;  ///< asked one after the other before everything else
+  std::vector<wish> opening;  ///< sent sequentially, before all other requests
   std::function<wish(testing::chance& random, const knowledge& known)> next;
-  /// When everything has come to rest.
+  /// Runs once the system is quiescent.
   std::function<void(const final_state& end, findings& found)> check;
 
   std::string currency = {};  ///< the setting shop.currency
-  /// Set: a timer that is due later than this after the faults have ended need not go off.
+  /// Set: a timer that is due later than this after the faults have ended need not fire.
   std::optional<std::chrono::milliseconds> timers_run_for = {};
   /// False: a refused chain records nothing, or an event and its undoing. Then a record of one event proves success.
   bool refusal_may_be_one_event = false;
-  /// A story with any sets `timers_run_for`.
+  /// A workload with services must set `timers_run_for`.
   fake_makers services = {};
   /// Set: the same system with a payment provider.
   story (*with_payments)() = nullptr;

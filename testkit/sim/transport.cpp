@@ -92,7 +92,7 @@ void transport::route(const exchange_ptr& x) try {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
 } catch (const storage::storage_error& e) {
-  // A read may come between a failed write and the end of the node. Damaged data remain a finding.
+  // A read may come between a failed write and the end of the node. Corrupt data is still a violation.
   if (e.code() != storage::storage_errc::io) throw;
   const problem failed{problem_code::internal, e.what()};
   x->store_failed = true;
@@ -139,7 +139,7 @@ response transport::whole_body(pieces_plan plan, const request& r) {
   return std::move(plan.head);
 }
 
-// Page after page up to the end, as a client sees it that does not follow.
+// Reads all pages up to the current end, without following the stream.
 response transport::whole_stream(stream_plan plan) const {
   response r{200, plan.sse ? content::sse : content::ndjson, {}, {}, false};
   if (!plan.lost.empty()) append_feed_reset(r.body, door_, plan.lost);

@@ -1,7 +1,7 @@
-// The front door without sockets: bytes go in, are parsed, routed and carried out as by a session (http/connection/), and an answer comes
-// out. Whoever sent them reads the answer when he likes; where the connection breaks first, he never learns it.
+// The HTTP API without sockets. It parses, routes and executes request bytes like a session (http/connection/). The client may read the
+// response at any later time, and loses it if the connection breaks first.
 //
-// Belongs to one life of a node: made after it started, gone before it stops.
+// Belongs to one run of a node: create it after the start, and destroy it before the stop.
 #pragma once
 
 #include <memory>
@@ -14,17 +14,17 @@
 
 namespace crema::sim {
 
-/// One request on its way.
+/// One request in flight.
 struct exchange {
   http::request request;
   std::optional<http::ask_plan> plan;
-  bool kept = false;                     ///< its route's answers may be kept
+  bool kept = false;                     ///< its endpoint's responses are cacheable
   std::optional<http::response> answer;  ///< once it is there
-  int answers = 0;                       ///< that the node gave: one, or none where it died before
+  int answers = 0;                       ///< responses from the node: 1, or 0 if it died first
   bool cut = false;                      ///< the connection broke first
   bool lacked_majority = false;          ///< a read was refused, as the node could not confirm that it is current
   bool store_failed = false;             ///< after an I/O error, before the node has ended
-  bool granted_after_cut = false;        ///< the node said yes to nobody
+  bool granted_after_cut = false;        ///< the node reported success after the connection broke
 };
 using exchange_ptr = std::shared_ptr<exchange>;
 
@@ -35,7 +35,7 @@ class transport {
   transport(const transport&) = delete;
   transport& operator=(const transport&) = delete;
 
-  /// One whole request. What the node itself has to do for it is stepped by the caller.
+  /// Sends one complete request. The caller must step the node to execute it.
   exchange_ptr send(std::string_view bytes);
 
   bool confirms_reads = true;  ///< false: for a canary

@@ -137,7 +137,7 @@ void trouble::start_contexts() {
 
 namespace {
 
-// What the board is asked for: who is struck, and how hard, is in the fault's pick.
+// The request for the fault registry. The fault's `pick` selects target and severity.
 nlohmann::json board_fault(const fault& f, const system_declaration& system, const system_settings& settings) {
   std::vector<std::string> acting, showing;
   for (const auto& c : system.contexts)
@@ -148,7 +148,7 @@ nlohmann::json board_fault(const fault& f, const system_declaration& system, con
   nlohmann::json j{{"kind", board_name_of(f.kind)}, {"target", one}, {"seed", 1 + f.pick}, {"durationMs", 1 + f.pick % 400}};
   switch (f.kind) {
     case fault_kind::inject_crash: j["rate"] = 0.5; break;
-    case fault_kind::inject_throw: j["rate"] = 0.5, j["count"] = 3; break;  // fewer than kill a message
+    case fault_kind::inject_throw: j["rate"] = 0.5, j["count"] = 3; break;  // too few to dead-letter a message
     case fault_kind::inject_slow: j["delayMaxMs"] = 30; break;
     case fault_kind::inject_hang: j["count"] = 2; break;
     case fault_kind::inject_full: j["count"] = 3; break;

@@ -1,4 +1,4 @@
-// Lets the faults of a run strike when their step has come, and lets those that last end again.
+// Fires each fault of a run at its step, and heals the faults that persist.
 #pragma once
 
 #include <chrono>
@@ -19,11 +19,11 @@ class trouble {
   trouble(fault_list faults, site& whom, outside& services) : faults_(std::move(faults)), whom_(whom), services_(services) {}
 
   void strike(std::uint64_t step);
-  /// Nothing strikes any more, and what lasts ends now. Services go on lying until outside::end_faults().
+  /// Stops firing, and heals active faults. Faults of services continue until outside::end_faults().
   void end();
   /// A context stays stopped until it is started, so this asks again where a node ended before it had answered. Call it at each step.
   void start_contexts();
-  /// Those that met somebody.
+  /// The faults that found a target.
   const fault_list& struck() const noexcept { return struck_; }
 
  private:
@@ -31,7 +31,7 @@ class trouble {
     std::uint64_t ends = 0;  // step
     std::function<void()> stop;
   };
-  /// False: there is nobody whom it could strike at this moment; it waits.
+  /// Returns false if the fault has no target yet; it then waits.
   bool strikes(const fault& f);
   bool skip_to_timer(const fault& f);
   void begin_outage(const fault& f);

@@ -127,7 +127,7 @@ TEST_CASE("notifications: given a try too many, then it is a dead letter, replay
   const auto letter = only_dead_letter(n);
   CHECK(letter["attempts"] == 3);
   CHECK(letter["message"] == "notification");
-  CHECK(letter["error"] == "tried 3 times (notify.triesMax); last error: not now");
+  CHECK(letter["error"] == "tried 3 times (notify.attemptsMax); last error: not now");
   check_at_rest(n);
   n.crash();
   n.run_until_idle();

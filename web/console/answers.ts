@@ -1,16 +1,16 @@
-// What the node answers operators, by the names that the console uses.
+// Type aliases for the responses of the management API.
 
 import type { components } from "../core/schema";
 
 type Schemas = components["schemas"];
 
-/** What must agree, as it is counted now. */
+/** The books' current sums. */
 export type CountedBooks = Schemas["books"];
 export type Book = CountedBooks["books"][number];
 export type Difference = Book["differences"][number];
 
 type Components = Schemas["health"]["components"];
-/** Who is no operator learns of each component only whether it is well. */
+/** Users other than operators see only each component's status. */
 export type Health = Omit<Schemas["health"], "components"> & {
   readonly components: {
     readonly [Name in keyof Components]: Pick<NonNullable<Components[Name]>, "status"> &
@@ -24,10 +24,10 @@ export type KafkaListener = Schemas["kafkaListener"];
 export type Bulkheads = Schemas["circuitBreakers"];
 export type Bulkhead = Schemas["circuitBreaker"];
 export type Circuit = Bulkhead["state"];
-/** Why a circuit opened last: the calls of its window as they then were. */
+/** The call window when the circuit last opened. */
 export type Opened = NonNullable<Bulkhead["opened"]>;
 
-/** The root, or somebody below it. */
+/** A node of the supervision tree. */
 export type Supervised = Pick<Schemas["supervised"], "name"> &
   Partial<Omit<Schemas["supervised"], "children">> & { readonly children?: readonly Supervised[] };
 export type FailingUndo = Schemas["failingUndo"];

@@ -1,4 +1,4 @@
-// What operators use.
+// The pages of the operators' console.
 
 import type { Page } from "../pages";
 import { say } from "./texts";

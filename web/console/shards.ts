@@ -1,11 +1,11 @@
-// Each shard numbers its faults and dead letters by itself, so a number names one only together with its shard.
+// Fault and dead letter ids are unique only within a shard.
 
 import type { ClusterState } from "./answers";
 
-/** Their numbers. None: all data are in one. */
+/** The shard numbers. Empty with a single shard. */
 export const shardsOf = (cluster: ClusterState | undefined) => [...(cluster?.shards?.keys() ?? [])];
 
-/** The path, asked of that shard only. */
+/** Restricts the path to that shard. */
 export const ofShard = (path: string, shard: number | undefined) =>
   shard === undefined ? path : `${path}?shard=${shard}`;
 

@@ -1,4 +1,4 @@
-// What a page comes to, in one sentence above everything else.
+// A one-sentence summary at the top of a page.
 
 import type { ComponentChildren } from "preact";
 import "./verdict.css";

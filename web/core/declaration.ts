@@ -1,9 +1,9 @@
-// What a system has, read from its OpenAPI document: collections with their fields, finders and commands. Pure; knows no word of any
-// domain, so a context that somebody adds tomorrow has its pages.
+// Reads a system's collections, fields, finders and commands from its OpenAPI document. Pure and domain-independent, so new contexts get
+// pages automatically.
 
 import type { Value } from "./edits";
 
-/** What a field takes, by the names that an <input> has for it. */
+/** A field's limits, named like the attributes of <input>. */
 export interface Limits {
   readonly min?: number;
   readonly max?: number;
@@ -13,7 +13,7 @@ export interface Limits {
   readonly maxLength?: number;
 }
 
-/** The currencies that do not have two digits behind the point, with a blank between two. */
+/** The currencies that do not have two decimal places, separated by spaces. */
 interface MinorDigits {
   readonly digits0: string;
   readonly digits3: string;
@@ -22,7 +22,7 @@ interface MinorDigits {
 export interface FieldType extends Limits {
   readonly name: string;
   readonly kind: "text" | "phone" | "number" | "date" | "time" | "choice" | "yesNo" | "record" | "list" | "money";
-  /** Of a record or money, its fields. Of a list one, which describes each item. */
+  /** The fields of a record or money. For a list, one entry that describes its items. */
   readonly parts?: readonly FieldType[];
   readonly minItems?: number;
   readonly maxItems?: number;
@@ -36,13 +36,13 @@ export interface FieldType extends Limits {
 export interface Command {
   readonly name: string;
   readonly method: "POST" | "PATCH" | "PUT";
-  /** The status that chooses it: a step in the row's life. */
+  /** The status that selects this command. */
   readonly status?: string;
-  /** Of an action: the end of its path, and the link that a row has while it is possible. */
+  /** For an action: its last path segment, and the link that a row has while it is possible. */
   readonly action?: string;
-  /** What has to be said besides. */
+  /** The command's other fields. */
   readonly fields: readonly FieldType[];
-  /** A body that would be taken. */
+  /** A valid example body. */
   readonly example?: Readonly<Record<string, unknown>>;
 }
 
@@ -71,7 +71,7 @@ export interface Collection {
   readonly commands: readonly Command[];
   readonly actions: readonly Command[];
   readonly canRemove: boolean;
-  /** It is of aggregates: each row has its events and its trace. Others are views. */
+  /** True for aggregates, which have events and traces; false for views. */
   readonly hasHistory: boolean;
 }
 
@@ -86,7 +86,7 @@ interface Schema {
   readonly type?: string | readonly string[];
   readonly format?: string;
   readonly enum?: readonly Value[];
-  /** Of what is answered: those of this release, to which the pages belong. */
+  /** In responses: the values of this release, which the pages ship with. */
   readonly "x-extensible-enum"?: readonly string[];
   readonly const?: Value;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -126,7 +126,7 @@ export interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** The first form is what the node answers; those behind it are others that it takes. */
+/** The first alternative is the response format. The others are only accepted as input. */
 function answeredForm({ anyOf, ...schema }: Schema): Schema {
   const form = { ...schema, ...anyOf?.[0] };
   return form["x-extensible-enum"] ? { ...form, enum: form["x-extensible-enum"] } : form;
@@ -145,7 +145,7 @@ function kindOf(name: string, schema: Schema): FieldType["kind"] {
   return /phone/i.test(name) ? "phone" : "text";
 }
 
-// JavaScript cannot tell such numbers from their neighbours: no limit that a reader meets.
+// Limits beyond JavaScript's exact integers are ignored: no user reaches them.
 const isExact = (limit: number | undefined): limit is number => limit !== undefined && Number.isSafeInteger(limit);
 
 function limitsOf(kind: FieldType["kind"], schema: Schema): Partial<FieldType> {
@@ -188,7 +188,7 @@ function fieldOf(name: string, described: Schema, required: boolean): FieldType 
   };
 }
 
-/** The schema of what is answered, or sent. */
+/** The schema of a response or request body. */
 const schemaIn = (content: Content | undefined) => Object.values(content ?? {})[0]?.schema;
 
 /** The name of the schema that one refers to. */
@@ -230,7 +230,7 @@ const filtersOf = (field: FieldType, list: Operation | undefined): Filter[] =>
     parameter: operator === "eq" ? field.name : `${field.name}[${operator}]`,
   })).filter(({ parameter }) => list?.parameters?.some(({ name }) => name === parameter));
 
-// A collection is what has pages, and rows by their numbers.
+// A collection has a paged list, and rows addressed by number.
 function collectionAt(document: Document, path: string): Collection | undefined {
   const { paths } = document;
   const { schemas } = document.components;

@@ -1,4 +1,4 @@
-// Saves what somebody has changed in a form, and nothing else: others change the same row while he types.
+// Saves only the edited fields of a form, because other users may change the same row concurrently.
 
 import { Problem, read, request, versionOf } from "./node";
 
@@ -8,19 +8,19 @@ export type Value = string | number | boolean | null;
 export const asValue = (value: unknown): Value =>
   typeof value === "object" && value !== null ? JSON.stringify(value) : ((value ?? null) as Value);
 
-/** A field that was changed: what the form showed before, and what stands there now. */
+/** An edited field, with its old and new value. */
 export interface Edit {
   readonly name: string;
   readonly before: Value;
   readonly mine: Value;
 }
 
-/** A field that somebody else has changed, too. */
+/** A field that another user has also changed. */
 export interface Both extends Edit {
   readonly theirs: Value;
 }
 
-/** Two have changed the same fields. Nothing was saved: somebody has to choose. */
+/** Two users changed the same fields. Nothing was saved, and the user must choose. */
 export class Conflict extends Error {
   constructor(readonly fields: readonly Both[]) {
     super();
@@ -33,7 +33,7 @@ interface Saving<R> {
   /** As it was read last. */
   readonly row: R;
   readonly edits: readonly Edit[];
-  /** What to send, where it is more than the edits; `now`: the row that it is for. */
+  /** Builds the body if it needs more than the edits. `now` is the current row. */
   readonly bodyOf?: (now: R) => object | undefined;
 }
 
@@ -41,7 +41,7 @@ const TRIES = 10; // a food that sells well changes with each order
 
 export const changesOf = (edits: readonly Edit[]) => Object.fromEntries(edits.map(({ name, mine }) => [name, mine]));
 
-/** Saves them in the newest version of the row. Throws a Conflict where that has other values in the same fields. */
+/** Applies the edits to the row's latest version. Throws a Conflict if the same fields have changed there. */
 export async function save<R extends object>({ path, method = "PATCH", row, edits, bodyOf }: Saving<R>): Promise<void> {
   let now = row;
   for (let tries = 1; ; ++tries) {

@@ -1,9 +1,9 @@
-// The events of the node, past and as they happen. Tabs of one browser share one connection: HTTP/1.1 has six for a whole site.
+// The events of the node, past and live. Tabs of one browser share one connection: with HTTP/1.1, browsers allow six per site.
 //
-// The tab that holds the lock of a stream reads it, and tells the other tabs. When that tab goes, the next one gets the lock and reads on from
-// the place that it last heard of, so nothing is missed. Where a browser has no locks (plain http from another machine), each tab reads for
-// itself. A tab that hears neither events nor heartbeats takes the lock and connects anew: a proxy may have stalled the stream, or the
-// browser may have frozen the tab that read it.
+// The tab that holds a stream's lock reads it and broadcasts to the other tabs. When it closes, the next tab takes the lock and resumes
+// from its last position, so no event is missed. Without locks (plain HTTP from another machine), each tab has its own connection. A tab
+// that gets neither events nor heartbeats steals the lock and reconnects: a proxy may have stalled the stream, or the browser may have
+// frozen the reading tab.
 
 import { addSource, CONFIRMED_FOR_MS, type Source, updateFreshness } from "./freshness";
 import { ask, Problem, sleep, withQuery } from "./node";
@@ -20,7 +20,7 @@ export interface NodeEvent {
   readonly [field: string]: unknown;
 }
 
-/** Some events that came together. Of a flood only the newest are read; `skipped` says how many were not. */
+/** Events that arrived together. In a burst, only the newest are parsed; `skipped` counts the others. */
 export interface Batch {
   readonly events: readonly NodeEvent[];
   readonly skipped: number;
@@ -30,11 +30,11 @@ export type StreamState = "connecting" | "open" | "lost" | "refused";
 
 interface Listener {
   onBatch(batch: Batch): void;
-  /** `lost`: it comes back by itself. `refused`: not before somebody signs in. A page that shows data reads them again at `open`. */
+  /** `lost` reconnects automatically, `refused` only after a sign-in. Pages reload their data on `open`. */
   onState?(state: StreamState): void;
 }
 
-const READ_AT_MOST = 100; // of the events that came in one turn
+const READ_AT_MOST = 100; // events per batch
 const TURN_MS = 200;
 
 type Message =
@@ -43,7 +43,7 @@ type Message =
   | { readonly heartbeat: true }
   | { readonly joined: true };
 
-/** Reads lines of a flood: all of them where they are few, else the newest. */
+/** Parses all lines, or only the newest if there are too many. */
 function readLines(lines: readonly string[]): Batch {
   const events = lines.slice(-READ_AT_MOST).map(line => JSON.parse(line) as NodeEvent);
   return { events, skipped: lines.length - events.length };
@@ -51,7 +51,7 @@ function readLines(lines: readonly string[]): Batch {
 
 const NDJSON = { Accept: "application/x-ndjson" };
 
-/** The complete lines of an answer, as many at a time as have come. None: a heartbeat, or a part of a line. */
+/** Yields a response's complete lines as they arrive. The array is empty for a heartbeat or a partial line. */
 async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
   const reader = (body as ReadableStream<BufferSource>).pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
@@ -62,7 +62,7 @@ async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
   }
 }
 
-/** The events from a place on, oldest first: "/events?from=4711", "/orders/1/events". Reads no further than `most`. */
+/** The events from an offset, oldest first: "/events?from=4711", "/orders/1/events". Reads no further than `most`. */
 export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
   const enough = new AbortController();
   const answer = await ask(path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
@@ -83,12 +83,12 @@ class Stream implements Source {
   private readonly name: string;
   private readonly tabs: BroadcastChannel;
   private readonly end = new AbortController();
-  private turn = new AbortController(); // of waiting for the lock, and of reading
+  private turn = new AbortController(); // aborts the wait for the lock, and the read
   private place = "end";
   private reads = false;
   private state: StreamState = "connecting";
   private heardAt = Date.now();
-  private silences = 0; // connections in a row that were given up without a sign of life
+  private silences = 0; // consecutive connections abandoned without data or heartbeat
 
   constructor(private readonly path: string) {
     this.name = `crema ${prefix}${path}`;
@@ -99,7 +99,7 @@ class Stream implements Source {
     this.read();
   }
 
-  // What a refused stream would tell is read once a heartbeat instead (reading.ts).
+  // If the stream is refused, data is polled once per heartbeat instead (reading.ts).
   isCurrent(): boolean {
     return this.state !== "lost";
   }
@@ -111,7 +111,7 @@ class Stream implements Source {
     this.read({ steal: true });
   }
 
-  /** With the rights of whoever is signed in now. */
+  /** Reconnects with the current user's permissions. */
   reopen(): void {
     this.hear({ state: "connecting", place: this.place });
     this.read({ steal: true });
@@ -122,7 +122,7 @@ class Stream implements Source {
     listener.onState?.(this.state);
   }
 
-  /** True: nobody listens any more, and it has ended. */
+  /** Returns true if this was the last listener, and the stream has ended. */
   remove(listener: Listener): boolean {
     this.listeners.delete(listener);
     if (this.listeners.size > 0) return false;
@@ -183,7 +183,7 @@ class Stream implements Source {
       if (signal.aborted) return;
       if (isRefusal(why)) return this.tellState("refused");
       if (why === undefined) waitMs = 250;
-      if (why instanceof Problem && why.status === 410) this.place = "end"; // other data: what was seen is of no use
+      if (why instanceof Problem && why.status === 410) this.place = "end"; // the data was replaced, so the position is invalid
       this.tellState("lost");
       await sleep(waitMs);
     }
@@ -194,10 +194,10 @@ class Stream implements Source {
     const path = withQuery(this.path, `follow=true&from=${this.place}`);
     const answer = await ask(path, { headers: NDJSON, signal, cache: "no-store" });
     const history = answer.headers.get("Crema-History");
-    // Without a place, events may have been missed. Tabs that still take the stream for open have to read their data again.
+    // Without a position, events may have been missed. Tabs that consider the stream open must reload their data.
     if (this.place === "end" && this.silences < 2) this.tellState("connecting");
     this.place = answer.headers.get("Crema-From") ?? this.place;
-    if (this.silences < 2) this.tellState("open"); // a proxy may pass the head on, and hold back the rest
+    if (this.silences < 2) this.tellState("open"); // a proxy may forward the headers and buffer the body
     const waiting: string[] = [];
     let turn: ReturnType<typeof setTimeout> | undefined;
     const tellWaiting = () => {
@@ -229,7 +229,7 @@ signIns.subscribe(() => {
   for (const stream of streams.values()) stream.reopen();
 });
 
-/** Listens to a stream from now on: "/events?context=drink", "/orders/1/events". Returns what ends it. */
+/** Listens to a stream from now on: "/events?context=drink", "/orders/1/events". Returns a function that unsubscribes. */
 export function follow(path: string, listener: Listener): () => void {
   const stream = streams.get(path) ?? new Stream(path);
   streams.set(path, stream);

@@ -1,4 +1,4 @@
-// Numbers and times as the reader's language writes them.
+// Locale-aware formatting of numbers and times.
 
 import { language } from "./preferences";
 import { nodeCurrency, shopZone } from "./site";
@@ -15,7 +15,7 @@ export const money = (value: number, currency = nodeCurrency) =>
     currency ? { style: "currency", currency, maximumFractionDigits: 4 } : { maximumFractionDigits: 2 },
   ).format(value);
 
-/** A time of the node: ISO, Spring's "…+0000", or an event's "20210119130159". */
+/** Parses a time from the API: ISO, Spring's "…+0000", or an event's "20210119130159". */
 export function parseTime(text: string): Date {
   const compact = text.match(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/);
   if (compact) return new Date(`${compact.slice(1, 4).join("-")}T${compact.slice(4).join(":")}Z`);
@@ -31,13 +31,13 @@ export const axisTime = (seconds: number) =>
 
 export const day = (at: Date) => new Intl.DateTimeFormat(locale(), { dateStyle: "medium" }).format(at);
 
-/** Writes days without a time of day. They are the same everywhere, so no time zone counts. */
+/** Formats calendar dates, independently of the time zone. */
 export const calendarFormat = (how: Intl.DateTimeFormatOptions) =>
   new Intl.DateTimeFormat(locale(), { ...how, timeZone: "UTC" });
 
 /** The day where the shop is: "2026-12-21". */
 export const dayInShop = (at = new Date(), timeZone = shopZone): string =>
-  new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeZone }).format(at); // Swedes write dates as ISO 8601 has them
+  new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeZone }).format(at); // the Swedish locale uses ISO 8601
 
 const steps = [
   ["second", 60],

@@ -1,20 +1,20 @@
 // Within two heartbeats, a page is current or says that it is not (docs/adr/0086).
 //
-// Everything that a page shows comes from a source: a stream, or something that is read. A source is current only while the node keeps
-// confirming it, so a failure that makes no noise is noticed like any other. Times are those of Date.now(), which goes on while a phone sleeps.
+// All data on a page comes from a source: a stream or a read. A source is current only while the node keeps confirming it, so silent
+// failures are detected too. Times come from Date.now(), which keeps running while a phone sleeps.
 
 import { signal } from "@preact/signals";
 import { heartbeatMs } from "./site";
 
 export interface Source {
   isCurrent(): boolean;
-  /** It lacks the part of a shard that is unavailable. Streams do not have this. */
+  /** Whether the data of an unavailable shard is missing. Not defined for streams. */
   isIncomplete?(): boolean;
-  /** Called several times a heartbeat: starts what is due. */
+  /** Called several times per heartbeat, to start due work. */
   tick(): void;
 }
 
-/** A source without a confirmation for so long is not current. The rest of two heartbeats is left for the next tick. */
+/** A source without a confirmation for this long is not current. The rest of two heartbeats is left for the next tick. */
 export const CONFIRMED_FOR_MS = 1.5 * heartbeatMs;
 const TICK_MS = Math.min(1000, heartbeatMs / 4);
 
@@ -37,7 +37,7 @@ export function tickSources(): void {
   updateFreshness();
 }
 
-/** Nobody looks at this tab. It reads nothing by the clock, and catches up when it is shown again. */
+/** A hidden tab does not poll, and catches up when it becomes visible. */
 export const isHidden = () => globalThis.document?.hidden === true;
 
 globalThis.document?.addEventListener("visibilitychange", tickSources);

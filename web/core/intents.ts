@@ -1,11 +1,11 @@
-// What somebody has asked the node to change, until its end is known.
+// Tracks a user's write requests until their outcome is known.
 //
-// Problem: where no answer comes, nobody knows whether the node has carried it out. Asked for once more, it is done twice.
-// Solution: an intent has one Idempotency-Key. It is sent again under that key until an answer comes, also after the page was loaded anew.
-// The same command, asked for before that, is the same intent.
+// Without a response, the outcome is unknown, and a plain retry could execute the request twice. Each intent therefore has one
+// Idempotency-Key, and is resent under it until a response arrives, even after a reload. Submitting the same command meanwhile reuses the
+// intent.
 //
-// Intents stand in the tab's sessionStorage. They end after INTENT_LIVES_MS: nobody waits longer for a coffee, and the node remembers a key
-// for an hour at the least (runtime.idempotencyHours).
+// Intents are stored in the tab's sessionStorage, and expire after INTENT_LIVES_MS. Users do not wait longer, and the node keeps a key for
+// at least an hour (runtime.idempotencyHours).
 
 import { signal } from "@preact/signals";
 import { type Outcome, Problem } from "./problem";
@@ -20,7 +20,7 @@ export interface Command {
   readonly ifMatch?: string | undefined;
   /** How long the node may wait for the row's pending result before it answers (Prefer: wait). */
   readonly waitS?: number | undefined;
-  /** Its body stands nowhere but in the request, so nobody can send it again after the page was loaded anew. */
+  /** The body is never stored, so the request cannot be resent after a reload. */
   readonly isSecret?: boolean | undefined;
   /** Its Idempotency-Key, for a page that stores the command itself because it needs the answer after a reload. */
   readonly key?: string | undefined;
@@ -31,23 +31,23 @@ interface Intent extends Command {
   /** The command came with its key, so resume() leaves it to the page. */
   readonly isResumedByPage: boolean;
   readonly since: number;
-  /** Of all tries so far. An intent that is done is not kept. */
+  /** The combined outcome of all attempts so far. An intent that is done is not kept. */
   readonly outcome: Exclude<Outcome, "done">;
 }
 
 type Send<T> = (key: string, end: AbortSignal) => Promise<T>;
 
 export const INTENT_LIVES_MS = 10 * 60_000;
-export const ANSWERED_WITHIN_MS = 20_000; // the node itself gives up earlier; a connection into nowhere stays open for minutes
-const TRIES = 4; // of what the node refuses for a moment
+export const ANSWERED_WITHIN_MS = 20_000; // longer than the node's timeout; a dead connection can stay open for minutes
+const TRIES = 4; // attempts for a temporary rejection
 const PAUSE_MS = 700;
 const PAUSE_MAX_MS = 3000;
 const STORED_AS = `crema.intents ${prefix}`;
 
-/** Intents that no answer has come for until now; each can be given up. */
+/** Unanswered intents. Each can be aborted. */
 export const waiting = signal<readonly AbortController[]>([]);
 
-/** How many of them were carried out after all. */
+/** How many of them eventually succeeded. */
 export const doneLate = signal(0);
 
 const storage = globalThis.sessionStorage;
@@ -64,7 +64,7 @@ function keep(next: readonly Intent[]): void {
 const without = (intent: Intent) => intents.filter(({ key }) => key !== intent.key);
 const isAlive = ({ since }: Intent) => Date.now() - since < INTENT_LIVES_MS;
 
-/** Who signs out asks for nothing any more. */
+/** Signing out discards all intents. */
 export function forgetIntents(): void {
   for (const one of waiting.peek()) one.abort();
   keep([]);
@@ -95,7 +95,7 @@ const endsAs = (kind: "let-go" | "given-up" | "interrupted") => new Problem(0, "
 /** The answer, or why there is none. */
 async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): Promise<T | Problem> {
   if (given.aborted) throw endsAs("let-go");
-  if (!isAlive(intent)) throw endsAs("given-up"); // also where the machine has slept meanwhile
+  if (!isAlive(intent)) throw endsAs("given-up"); // also after the machine has slept
   const end = AbortSignal.any([given, AbortSignal.timeout(ANSWERED_WITHIN_MS)]);
   try {
     return await send(intent.key, end);
@@ -106,7 +106,7 @@ async function sendOnce<T>(intent: Intent, send: Send<T>, given: AbortSignal): P
   }
 }
 
-// A refusal says nothing about an earlier try. It loses its kind and field, so that no page explains it as the end of the matter.
+// A rejection says nothing about an earlier attempt. Its kind and field are removed, so that no page presents it as final.
 const withOutcome = (answer: Problem, outcome: Intent["outcome"]) =>
   answer.outcome === outcome
     ? answer
@@ -119,7 +119,7 @@ const pause = (ms: number, given: AbortSignal) =>
     setTimeout(resolve, ms);
   });
 
-// The reader is told at once of a refusal that will last, such as an open circuit.
+// A lasting rejection, such as an open circuit, is reported immediately.
 const isWorthAnotherTry = ({ retryAfterMs = 0 }: Problem, tries: number) =>
   tries < TRIES && retryAfterMs <= PAUSE_MAX_MS;
 
@@ -141,7 +141,7 @@ async function untilItsEnd<T>(intent: Intent, send: Send<T>, given: AbortSignal,
   }
 }
 
-/** Sends a command until its end is known. Throws a Problem, with the outcome of all tries, where it was refused, given up, or too old. */
+/** Sends a command until its outcome is known. If it is rejected, aborted or expired, throws a Problem with the outcome of all attempts. */
 export async function carryOut<T>(command: Command, send: Send<T>): Promise<T> {
   const intent = intentOf(command);
   const end = new AbortController();
@@ -160,7 +160,7 @@ export async function carryOut<T>(command: Command, send: Send<T>): Promise<T> {
   }
 }
 
-/** Goes on with what was under way when the page was loaded anew; the first call does. */
+/** Resumes the intents that a reload interrupted. Only the first call has an effect. */
 export function resume(carry: (command: Command) => Promise<unknown>): readonly Promise<unknown>[] {
   const found = interrupted;
   interrupted = [];

@@ -1,4 +1,4 @@
-// Data of the node in a page: the hooks for reading.ts and events.ts.
+// Hooks for live data, built on reading.ts and events.ts.
 
 import { type Signal, signal } from "@preact/signals";
 import { useEffect, useMemo, useRef } from "preact/hooks";
@@ -12,17 +12,17 @@ import { hasRole, signIns } from "./session";
 export { LOADING, type Loaded };
 
 export interface Options<T = unknown> {
-  /** For what takes several requests. */
+  /** A custom loader, for data that needs several requests. */
   readonly read?: (path: string, signal: AbortSignal) => Promise<T>;
-  /** Read again after such events. While that stream is not open, or without one, it is read once a heartbeat. */
+  /** Reloads after matching events. Without an open stream, the data is polled once per heartbeat. */
   readonly after?: { readonly stream?: string; readonly when?: (event: NodeEvent) => boolean };
-  /** Read again so often: for what no event tells. */
+  /** The polling interval, for data that has no events. */
   readonly everyMs?: number;
   /** It never changes, so it is read only once. */
   readonly isConstant?: boolean;
 }
 
-/** The events of a context, for who may read all its rows. Who may read everything shares the one stream that the frame follows, too. */
+/** A context's event stream, for users who may read all its rows. Managers share the stream that the frame already follows. */
 export const eventsOf = (context: string) => (hasRole("manager") ? "/events" : `/events?context=${context}`);
 
 /** For `after`: each event of a context. */
@@ -31,7 +31,7 @@ export const anyEventOf = (context: string) => ({
   when: (event: NodeEvent) => event.context === context,
 });
 
-/** Listens while the page is shown. `path`: undefined: not now. */
+/** Subscribes while the page is shown, unless `path` is undefined. */
 export function useEvents(
   path: string | undefined,
   onBatch: (batch: Batch) => void,
@@ -49,8 +49,8 @@ export function useEvents(
 }
 
 /**
- * What stands at `path` (undefined: nothing is read), kept up to date. While a read fails, what was read before stays.
- * Returns a signal, and what reads it again at once.
+ * Loads `path`, unless it is undefined, and keeps it current. Keeps the previous data while reads fail. Returns a signal and a reload
+ * function.
  */
 export function useLoaded<T>(path: string | undefined, options: Options<T> = {}): [Signal<Loaded<T>>, () => void] {
   // A page for another path begins without data.
@@ -61,7 +61,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
   const stream = path !== undefined && options.after ? (options.after.stream ?? "/events") : undefined;
   const following = useRef<{ stream?: string | undefined; state?: StreamState }>({});
   if (following.current.stream !== stream) following.current = { stream };
-  // Once it is given, or somebody has signed in, what was refused is read.
+  // A refused read is retried after the token is entered or a user signs in.
   const token = path?.startsWith("/actuator/") ? managementToken.value : "";
   const signIn = signIns.value;
 
@@ -80,7 +80,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
 
   const changes = doneLate.value;
   useEffect(() => {
-    if (changes > 0) reading.current?.changed(); // no event tells a customer of an order that this page did not know of
+    if (changes > 0) reading.current?.changed(); // a customer gets no event for an order that is new to this page
   }, [changes]);
 
   useEvents(
@@ -92,7 +92,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
     state => {
       const wasAway = following.current.state !== undefined && following.current.state !== "open";
       following.current.state = state;
-      if (state === "open" && wasAway) reading.current?.again(); // what happened meanwhile was not told
+      if (state === "open" && wasAway) reading.current?.again(); // events may have been missed
     },
   );
   return [shown, () => reading.current?.again()];

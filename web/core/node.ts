@@ -1,4 +1,4 @@
-// How the pages speak to the node that serves them. The only file that calls fetch().
+// The HTTP client for the node's API. The only file that calls fetch().
 
 import { signal } from "@preact/signals";
 import { ANSWERED_WITHIN_MS, type Command, carryOut, resume } from "./intents";
@@ -12,9 +12,9 @@ type Method = "GET" | "POST" | "PATCH" | "PUT" | "DELETE";
 interface Options {
   readonly body?: unknown;
   readonly signal?: AbortSignal;
-  /** The version that is to be changed, as versionOf() has it: another one is refused (412). */
+  /** The expected version, from versionOf(). A mismatch returns 412. */
   readonly ifMatch?: string | undefined;
-  /** The body is written nowhere: a card number. */
+  /** The body is never stored, for example because it has a card number. */
   readonly isSecret?: boolean;
   readonly waitS?: Command["waitS"];
   readonly key?: Command["key"];
@@ -25,15 +25,15 @@ async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
   const message = said.detail ?? said.title ?? answer.statusText;
-  // A gateway may answer with problem documents of its own. The type of the node's is a path.
+  // A gateway may answer with problem documents of its own. The node's own have a path as their type.
   const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
   const outcome = kind !== undefined && (said.outcome === "not-done" || method === "GET") ? "not-done" : "unknown";
   return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome);
 }
 
 /**
- * The node's http.managementToken: where a node asks nobody to sign in, it asks operators for this one. In memory only, so no other page
- * and no extension finds it in the browser's storage.
+ * The node's http.managementToken, which operators need on a node without sign-in. In memory only, so no other page and no extension finds
+ * it in the browser's storage.
  */
 export const managementToken = signal("");
 
@@ -43,12 +43,12 @@ export const unauthorized = signal(0);
 const isManagement = (path: string) => path.startsWith("/actuator/") && managementToken.peek() !== "";
 
 /**
- * The path as a guest asks for it, whoever is signed in. It can be used wherever a path can, so each guest key has its own reads, streams
- * and intents. The key is sent as a header, never in the URL.
+ * Marks a path to be requested as a guest, regardless of the session. It can be used wherever a path can, so each guest key has its own
+ * reads, streams and intents. The key is sent as a header, never in the URL.
  */
 export const asGuest = (key: string, path: string) => `guest:${key}${path}`;
 
-/** Sends one request. Throws a Problem for everything but success; status 0: nobody answered. */
+/** Sends one request. Throws a Problem unless it succeeds; status 0 means no response. */
 export async function ask(target: string, init: RequestInit = {}): Promise<Response> {
   const [, guestKey, path = target] = target.match(/^guest:(\w+)(.*)$/) ?? [];
   const headers = new Headers(init.headers);
@@ -68,10 +68,10 @@ export async function ask(target: string, init: RequestInit = {}): Promise<Respo
 
 const versions = new WeakMap<object, string>();
 
-/** The version of a row that was read, or that came of a change. Views have none. */
+/** The version of a row that a read or a change returned. View rows have none. */
 export const versionOf = (row: object): string | undefined => versions.get(row);
 
-// Only the version and its history: a proxy that compresses makes the whole tag a weak one, which never matches.
+// Extracts the version and history id. A compressing proxy makes the ETag weak, and a weak one never matches.
 const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+(?:-[0-9a-f]{16})?)[-"]/)?.[1];
 
 const partialAnswers = new WeakMap<AbortSignal, number>();
@@ -92,7 +92,7 @@ async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal
   if (answer.headers.has("Crema-Pending-Shards")) ++changesWithPendingShards.value;
   if (answer.status === 204) return undefined as T;
   const data = await answer.json().catch(why => {
-    throw init.signal?.aborted ? why : new Problem(0, ""); // it broke off in the middle
+    throw init.signal?.aborted ? why : new Problem(0, ""); // the response was cut off
   });
   const version = versionIn(answer.headers.get("ETag"));
   if (version !== undefined) versions.set(data, `"${version}"`);
@@ -116,7 +116,7 @@ const carry = <T>(command: Command) =>
     return answerOf<T>(path, { method, headers, signal, body: body ?? null });
   });
 
-// A connection into nowhere stays open for minutes: after a while it counts as no answer, and who asked asks again.
+// Reads with a timeout, because a dead connection can stay open for minutes. The caller retries.
 async function look<T>(path: string, given?: AbortSignal): Promise<T> {
   const limit = AbortSignal.timeout(ANSWERED_WITHIN_MS);
   const signal = given ? AbortSignal.any([given, limit]) : limit;
@@ -127,8 +127,8 @@ async function look<T>(path: string, given?: AbortSignal): Promise<T> {
 }
 
 /**
- * What stands at a path, or what came of a change. `path` begins behind the prefix: "/orders/1". A change is sent until its end is known, and
- * is carried out once; what operators do is sent once, as the node takes no key with it.
+ * Sends a request and returns its body. `path` excludes the prefix: "/orders/1". Changes are retried idempotently until their outcome is
+ * known. Management requests are sent once, since they take no idempotency key.
  */
 export async function request<T>(method: Method, path: string, options: Options = {}): Promise<T> {
   const { signal, ifMatch, isSecret, waitS, key } = options;
@@ -139,12 +139,12 @@ export async function request<T>(method: Method, path: string, options: Options 
   return carry<T>({ method, path, body, ifMatch, isSecret, waitS, key });
 }
 
-/** Goes on with what was under way when this page was loaded anew. */
+/** Resumes the changes that a reload interrupted. */
 export const resumeChanges = () => resume(carry);
 
 export const read = <T>(path: string, signal?: AbortSignal) => request<T>("GET", path, signal ? { signal } : {});
 
-/** A path, which may have parameters already, with further ones: "size=10&page=2". */
+/** Appends parameters, such as "size=10&page=2", to a path that may already have some. */
 export const withQuery = (path: string, query: string) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 
 export const sleep = (ms: number) => new Promise<void>(resolve => setTimeout(resolve, ms));

@@ -1,4 +1,4 @@
-// What a reader has chosen for this browser: language and colours. Without a choice, the browser's own settings count.
+// The user's language and colour scheme in this browser. They default to the browser's settings.
 
 import { effect, signal } from "@preact/signals";
 
@@ -15,7 +15,7 @@ const preferred: Language = globalThis.navigator?.language?.startsWith("ko") ? "
 export const language = signal<Language>(stored("language", ["en", "ko"], preferred));
 export const theme = signal<Theme>(stored("theme", ["auto", "light", "dark"], "auto"));
 
-/** Follows the choices in the document, and keeps them. */
+/** Applies the preferences to the document, and stores them. */
 export function applyPreferences(): void {
   effect(() => {
     document.documentElement.lang = language.value;

@@ -1,9 +1,9 @@
-// Why a request was refused, or that nobody answered it.
+// The error for a rejected or unanswered request.
 
 /** Whether a change was carried out. It is unknown unless the node has said which of the other two it is. */
 export type Outcome = "done" | "not-done" | "unknown";
 
-/** As the node says it (RFC 9457). Status 0: nobody answered. */
+/** A problem document (RFC 9457). Status 0 means no response. */
 export class Problem extends Error {
   constructor(
     readonly status: number,
@@ -12,17 +12,17 @@ export class Problem extends Error {
     readonly retryAfterMs?: number,
     /** "stopped", "overloaded": see docs/errors. Undefined: the answer is not a problem document of the node. */
     readonly kind?: string,
-    /** All that was answered: health tells with a 503 what is DOWN. */
+    /** The whole response body. For example, health returns its report with a 503. */
     readonly answer?: unknown,
     readonly outcome: Exclude<Outcome, "done"> = "unknown",
   ) {
     super(message);
   }
-  /** Nobody answered, or only somebody in between: the same request may well succeed later. */
+  /** No response, or one from a proxy: a retry may succeed. */
   get isOfTheWay(): boolean {
     return this.status === 0 || this.status === 503 || (this.status >= 500 && this.kind === undefined);
   }
 }
 
-/** What is no Problem counts as no answer. */
+/** Any other error counts as no response. */
 export const asProblem = (why: unknown): Problem => (why instanceof Problem ? why : new Problem(0, String(why)));

@@ -1,4 +1,4 @@
-// Something that is read from the node and kept current: after events where a stream tells of them, otherwise once a heartbeat.
+// A resource that is loaded and kept current: after events if there is a stream, otherwise once per heartbeat.
 
 import type { Signal } from "@preact/signals";
 import { addSource, CONFIRMED_FOR_MS, isHidden, type Source, updateFreshness } from "./freshness";
@@ -29,12 +29,12 @@ export class Reading<T> implements Source {
   private answered = 0;
   private askedAt = Date.now();
   private confirmedAt = Date.now();
-  private hasChanged = false; // since the last read by the clock, which is for views that lag further
+  private hasChanged = false; // since the last periodic read, which covers views that lag longer
   private isPartial = false;
   private retry: ReturnType<typeof setTimeout> | undefined;
   private late: ReturnType<typeof setTimeout> | undefined;
 
-  /** `isFollowed`: changed() is called for every change at present. While a read fails, what was read before stays in `shown`. */
+  /** `isFollowed`: whether changed() is currently called for every change. `shown` keeps the previous data while reads fail. */
   constructor(
     private readonly shown: Signal<Loaded<T>>,
     private readonly read: (end: AbortSignal) => Promise<T>,
@@ -65,7 +65,7 @@ export class Reading<T> implements Source {
 
   isCurrent(): boolean {
     const { data, problem } = this.shown.peek();
-    if (data === undefined) return true; // the page shows that it loads, or why it has nothing
+    if (data === undefined) return true; // the page shows a loading or error state
     return problem ? !isFailure(problem) : Date.now() - this.confirmedAt < CONFIRMED_FOR_MS;
   }
 
@@ -94,7 +94,7 @@ export class Reading<T> implements Source {
       data => ({ data, problem: undefined, loading: false }),
       why => ({ data: this.shown.peek().data, problem: asProblem(why), loading: false }),
     );
-    if (turn < this.answered || this.end.aborted) return; // a later question was answered first
+    if (turn < this.answered || this.end.aborted) return; // a later request was answered first
     this.answered = turn;
     this.confirmedAt = askedAt;
     if (!next.problem) this.isPartial = partialAnswersOf(this.end) > partialBefore;

@@ -1,4 +1,4 @@
-// Which page is shown: the part of the address behind /ui/. Links are ordinary ones; a click on one of ours changes the page without a load.
+// The client-side router for paths below /ui/. Links are ordinary anchors; internal ones navigate without a page load.
 
 import { signal } from "@preact/signals";
 import { prefix } from "./site";
@@ -21,14 +21,14 @@ export const place = signal(typeof location === "undefined" ? { path: "", query:
 /** The address of a page: href("console/books"). */
 export const href = (path: string) => root + path;
 
-/** Shows another page; `replace`: the one before is not in the browser's history. */
+/** Navigates to a page. `replace` replaces the current entry of the browser's history. */
 export function go(path: string, { replace = false } = {}): void {
   history[replace ? "replaceState" : "pushState"](null, "", href(path));
   place.value = placeNow();
   if (!replace) scrollTo(0, 0);
 }
 
-/** Changes what stands behind the "?" of the present page: what was searched for can be shared as a link. */
+/** Updates the current page's query string, so that a search can be shared as a link. */
 export function setQuery(changes: Readonly<Record<string, string | undefined>>): void {
   const query = new URLSearchParams(place.value.query);
   for (const [name, value] of Object.entries(changes)) value ? query.set(name, value) : query.delete(name);

@@ -1,4 +1,4 @@
-// Reads and makes rows. The node lists them in a plain array with numbers, or as HAL, where a row's number is in its link.
+// Reads and creates rows. The node lists them in a plain array with numbers, or as HAL, where a row's number is in its link.
 
 import { read, request, withQuery } from "./node";
 
@@ -27,13 +27,13 @@ export function rowsOf<T extends Numbered>(answer: unknown): readonly T[] {
   return Object.values(embedded).flat().map(numbered) as unknown as T[];
 }
 
-/** Has the node make a row in a collection: "/orders". */
+/** Creates a row in a collection: "/orders". */
 export const create = async <T extends object>(path: string, body: object, waitS?: number) =>
   numbered(await request<T>("POST", path, { body, waitS }));
 
 export interface Found<T> {
   readonly rows: readonly T[];
-  /** With those that were not read. Where the node has not counted them, one more than were read. */
+  /** Includes rows that were not read. If the node gave no count, one more than were read. */
   readonly total: number;
 }
 
@@ -49,13 +49,13 @@ export interface Paged {
 export const positionOf = (answer: unknown, link: "next" | "prev"): string | undefined =>
   (answer as Paged)._links?.[link]?.href.match(/[?&]((?:cursor|page)=[^&]+)/)?.[1];
 
-/** A list that is longer than one page: to its end, or `pagesMax` pages of it. */
+/** Reads a list to its end, or up to `pagesMax` pages. */
 export async function readPages<T extends Numbered>(
   path: string,
   signal: AbortSignal,
   pagesMax = Number.POSITIVE_INFINITY,
 ): Promise<Found<T>> {
-  const rows = new Map<number, T>(); // what moves from page to page meanwhile counts once
+  const rows = new Map<number, T>(); // deduplicates rows that move between pages
   const sized = withQuery(path, `size=${AT_ONCE}`);
   let counted = 0; // a later page may lack the total that the first had
   for (let count = 1, page = sized; ; ++count) {
@@ -69,6 +69,6 @@ export async function readPages<T extends Numbered>(
   }
 }
 
-/** All of them: for what is few by its nature. */
+/** Reads all rows. Only for collections that are inherently small. */
 export const readAll = async <T extends Numbered>(path: string, signal: AbortSignal): Promise<readonly T[]> =>
   (await readPages<T>(path, signal)).rows;

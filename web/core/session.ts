@@ -1,4 +1,4 @@
-// Who the reader is, where the node asks. The node decides what he may do; pages only leave out what would be refused.
+// The signed-in user, if the node requires sign-in. The node enforces permissions; pages only hide what it would reject.
 
 import { batch, signal } from "@preact/signals";
 import { forgetIntents } from "./intents";
@@ -10,19 +10,19 @@ type Session = components["schemas"]["session"];
 
 const tabs = () => new BroadcastChannel(`crema ${prefix} session`);
 
-/** After a sign-in has expired, this is still who it was: the page stays as it is until the reader has signed in again. */
+/** Keeps its value after the session expires, so that the page is preserved until the user signs in again. */
 export const session = signal<Session | undefined>(undefined);
 
-/** Set while nobody is signed in where the node asks: what it offers for signing in. */
+/** Set while a sign-in is required. Describes the available methods. */
 export const signInNeeded = signal<Session | undefined>(undefined);
 
-/** Grows whenever somebody has signed in, also the same person again. */
+/** Incremented on every sign-in, even by the same user. */
 export const signIns = signal(0);
 
 /** Equal for two tokens of one person with the same rights. */
 export const identityOf = (one: Session | undefined) => JSON.stringify([one?.asks, one?.name, one?.roles, one?.own]);
 
-let changes = 0; // an answer that was asked for before a sign-in or sign-out is out of date
+let changes = 0; // invalidates responses requested before a sign-in or sign-out
 
 function take(next: Session, hasSignedOut = false): void {
   const before = session.peek();
@@ -32,7 +32,7 @@ function take(next: Session, hasSignedOut = false): void {
     if (!isNobody && before && (isOther || signInNeeded.peek())) signIns.value = signIns.peek() + 1;
     signInNeeded.value = isNobody ? next : undefined;
     if (!isOther || (isNobody && before?.signedIn && !hasSignedOut)) return;
-    if (before?.signedIn) forgetIntents(); // nobody sends what another person has asked for
+    if (before?.signedIn) forgetIntents(); // never resend another user's requests
     session.value = next;
   });
 }
@@ -73,7 +73,7 @@ export function watchSession(): void {
   unauthorized.subscribe(() => {
     if (session.peek()?.asks && !signInNeeded.peek()) loadSession().catch(() => undefined); // the frame asks again
   });
-  // A sign-in at the issuer ends with a page that is loaded anew, in any tab.
+  // A sign-in at the issuer ends with a page load, in any tab.
   void awaitSession().then(() => session.peek()?.signedIn && tabs().postMessage(session.peek()));
 }
 
@@ -83,5 +83,5 @@ export function hasRole(...roles: readonly string[]): boolean {
   return now?.asks === false || roles.some(role => now?.roles?.includes(role));
 }
 
-/** The reader's own value of a field: his phone number. */
+/** The user's own value of a field, such as the phone number. */
 export const own = (field: string): string => String(session.value?.own?.[field] ?? "");

@@ -1,9 +1,9 @@
-// Where the pages are served, and what the node has written into the page about its system.
+// The base path, and the system's configuration that the node embeds in the page.
 
 const isInBrowser = typeof document !== "undefined"; // unit tests have no document
 const written: DOMStringMap = isInBrowser ? document.documentElement.dataset : {};
 
-/** "" or "/cafeteria": what stands before every path of the node. */
+/** "" or "/cafeteria": the prefix of all API paths. */
 export const prefix = isInBrowser ? new URL("..", import.meta.url).pathname.replace(/\/$/, "") : "";
 
 /** The executable, for commands that a page suggests. */
@@ -17,7 +17,7 @@ export const nodeCurrency = written.currency ?? "";
 /** The codes that the node takes as a currency. */
 export const currencyCodes = written.currencies?.split(" ") ?? [];
 
-/** Days and months begin when they do where the shop is, wherever the reader is. */
+/** Days and months follow the shop's time zone, not the user's. */
 export const shopZone = written.timeZone || "UTC";
 
 /** The setting http.sseHeartbeatMs. */

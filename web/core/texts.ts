@@ -1,10 +1,10 @@
-// What pages say, in English and Korean. Each folder has a texts.ts of its own; no text stands in the code.
+// UI text in English and Korean. Each folder has its own texts.ts; components contain no literal text.
 
 import { language } from "./preferences";
 
 type Values = Readonly<Record<string, string | number>>;
 
-/** Returns what says a text by its name, in the reader's language. `{name}` in a text stands for a value. */
+/** Returns a function that looks up a text in the user's language. `{name}` in a text is a placeholder. */
 export function texts<Name extends string>(all: Readonly<Record<Name, readonly [english: string, korean: string]>>) {
   return (name: Name, values: Values = {}): string => {
     const [english, korean] = all[name];

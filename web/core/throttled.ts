@@ -1,4 +1,4 @@
-/** Calls `run` now, and after further calls at most every so often; the last call always counts. */
+/** Calls `run` immediately, then at most once per `everyMs`. The last call is never dropped. */
 export function throttled(run: () => void, everyMs: number): { call(): void; end(): void } {
   let waits: ReturnType<typeof setTimeout> | undefined;
   let wanted = false;

@@ -1,4 +1,4 @@
-// Numbers as people type them. A browser's own number field drops a comma that its language does not expect: "3,50" becomes 350.
+// Parses typed numbers. A browser's own number field drops a comma that its language does not expect: "3,50" becomes 350.
 
 const withGroups = (mark: string) => `[1-9]\\d{0,2}(?:${mark}\\d{3})+`;
 

@@ -1,4 +1,5 @@
-// What a one-time link opens. Its key is in the fragment, which no request carries, and only the button uses it: a preview does not.
+// The landing page of a one-time link. Its key is in the fragment, which no request carries, and only the button uses it: a preview does
+// not.
 
 import { useEffect, useState } from "preact/hooks";
 import { Problem, request } from "../core/node";

@@ -1,4 +1,4 @@
-// Buttons that have the node do something.
+// Buttons that send commands.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -7,22 +7,22 @@ import { notify, notifyFailure } from "./notices";
 import { AIMED_MS } from "./places";
 import { say } from "./texts";
 
-const SEEN_MS = 800; // to see a result, and to want more; a slow double click takes 500
-let pressedAt = Number.NEGATIVE_INFINITY; // or when what came of it was shown
+const SEEN_MS = 800; // the time to see a result and press again; a slow double click takes 500
+let pressedAt = Number.NEGATIVE_INFINITY; // or when its result was shown
 
 const restMs = () => SEEN_MS - (performance.now() - pressedAt);
 
 interface Once {
-  /** It is being done. */
+  /** The action is in progress. */
   readonly isBusy: boolean;
-  /** It can be asked for. Otherwise a button is aria-disabled and not disabled: that would take the focus from it. */
+  /** If false, the button is aria-disabled. The `disabled` attribute would remove its focus. */
   readonly isReady: boolean;
   readonly run: (act: () => Promise<unknown>) => Promise<void>;
 }
 
-/** One press is one intent: a second press, before the result of the first can have been seen, asks for nothing new. */
+/** One press is one intent. A second press is ignored until the user could have seen the first result. */
 export function useOnce(): Once {
-  // What appears right after a press may stand where the pointer still is: it rests, too.
+  // A button that appears right after a press may be under the pointer, so it is briefly inactive too.
   const [state, setState] = useState<"ready" | "busy" | "done">(() => (restMs() > 0 ? "done" : "ready"));
   const isTaken = useRef(false); // a second press may come before the button is drawn again
   useEffect(() => {
@@ -51,14 +51,14 @@ export function useOnce(): Once {
 interface ActProps {
   readonly children: ComponentChildren;
   readonly onAct: () => Promise<unknown>;
-  /** Said when it is done. */
+  /** The success message. */
   readonly done?: string | undefined;
   readonly kind?: "main" | "danger" | "quiet";
   readonly disabled?: boolean;
   readonly title?: string;
 }
 
-/** Busy while the node does it, so that nobody asks twice. Says why where it fails. */
+/** A button that is busy during its request, to prevent double submission. Shows the error on failure. */
 export function Act({ children, onAct, done, kind, disabled = false, title }: ActProps) {
   const { isBusy, isReady, run } = useOnce();
   const act = async () => {
@@ -89,13 +89,13 @@ interface SureProps extends Omit<ActProps, "kind" | "title"> {
   readonly question: string;
   /** The safe answer, where "Cancel" could be taken for the act: "Keep it". */
   readonly keep?: string;
-  /** What else will be so, in a sentence. */
+  /** The consequences, in one sentence. */
   readonly costs?: string;
-  /** "danger", where nothing else is said. */
+  /** The default is "danger". */
   readonly kind?: "danger" | "main" | "quiet" | "plain";
 }
 
-/** For what cannot be taken back: it asks once more before it acts. */
+/** A button that asks for confirmation, for irreversible actions. */
 export function Sure({ children, question, keep, costs, kind = "danger", onAct, done, disabled = false }: SureProps) {
   const [asks, setAsks] = useState(false);
   const [wasSeen, setWasSeen] = useState(false);
@@ -103,7 +103,7 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   useEffect(() => {
     if (!asks) return;
     cancel.current?.focus(); // the safe answer: pressing Enter twice does no harm
-    const seen = setTimeout(setWasSeen, AIMED_MS, true); // nor does a double tap, which meets the question
+    const seen = setTimeout(setWasSeen, AIMED_MS, true); // nor does a double tap that lands on the confirmation
     return () => {
       clearTimeout(seen);
       setWasSeen(false);

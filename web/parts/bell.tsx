@@ -1,4 +1,4 @@
-// The bell of a board: one sound for new work, another for work that was canceled. Browsers are silent until somebody has touched the page.
+// The bell of a board: one sound for new work, another for work that was canceled. Browsers play no sound before a user gesture.
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -9,7 +9,7 @@ import "./bell.css";
 
 const QUIET_MS = 1500; // between two rings of one sound, however many events come
 
-// In hertz. Pitch and number differ, so that nobody has to look.
+// In hertz. The sounds differ in pitch and number of notes, so they can be told apart by ear.
 const sounds = { ordered: [1318, 1046], canceled: [523, 440, 349] };
 type Sound = keyof typeof sounds;
 
@@ -68,14 +68,14 @@ export function TitleWithBell({ title, context, ordered, canceled, changed = "",
   });
   useEffect(() => {
     const end = new AbortController();
-    // A finger allows sound only when it is lifted.
+    // A touch counts as a user gesture only when it ends.
     for (const name of ["pointerup", "keydown"]) addEventListener(name, () => void allowBell(), { signal: end.signal });
     return () => end.abort();
   }, []);
   return (
     <div class="row with-bell">
       <h1>{title}</h1>
-      {/* It keeps its room: the touch that it asks for is meant for what stands below. */}
+      {/* The hint keeps its space, so that the first touch does not shift the elements below. */}
       <small class={isBellOn.value && !isBellAllowed.value ? "" : "said"}>{say("bellWaits")}</small>
       <button type="button" aria-pressed={isBellOn.value} onClick={switchBell}>
         {say(isBellOn.value ? "bellOn" : "bellOff")}

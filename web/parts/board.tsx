@@ -1,5 +1,5 @@
-// A board of work: a column for each state, and one tap moves a card on. A phone shows one column at a time. Nothing moves below a finger
-// (places.ts), and a step that was a mistake can be taken back for a while.
+// A work board with one column per status; one tap advances a card. A phone shows one column at a time. Cards do not move under a finger
+// (places.ts), and a step can be undone for a short time.
 
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren, RefObject } from "preact";
@@ -18,12 +18,12 @@ interface Work extends Numbered {
   readonly status: string;
 }
 
-/** The open ones after steps that the node has answered, but that they were read before. */
+/** Applies acknowledged moves to rows that were loaded before them. */
 export function withMoved<T extends Work>(status: string, { rows, total }: Found<T>, moved: readonly T[]): Found<T> {
   const isElsewhere = (id: number) => moved.some(row => row.id === id && row.status !== status);
   const stay = rows.filter(({ id }) => !isElsewhere(id));
   const come = moved.filter(row => row.status === status && !rows.some(({ id }) => id === row.id));
-  // The node's order is by time. Until it has told where a moved row stands, its number is the best guess.
+  // The node sorts by time. Until the next load, a moved row is positioned by its number.
   const all = [...stay];
   for (const row of come) all.splice(all.map(({ id }) => id < row.id).lastIndexOf(true) + 1, 0, row);
   return { rows: all, total: total - (rows.length - stay.length) + come.length };
@@ -33,7 +33,7 @@ export interface BoardRows<T extends Work> {
   readonly in: (status: string) => Found<T>;
   readonly loaded: Signal<Loaded<unknown>>;
   readonly readAgain: () => void;
-  /** Returns what has the node move a row on, or back. */
+  /** Returns a function that moves a row to this status. */
   readonly moveTo: (status: T["status"]) => (row: T) => Promise<void>;
   /** Reads further rows of each status. */
   readonly readMore: () => void;
@@ -41,7 +41,7 @@ export interface BoardRows<T extends Work> {
 
 const none = { rows: [], total: 0 };
 
-/** Of each status in which there is something to do: the rows, the oldest first. Asked for by status, as among all rows they may be anywhere. */
+/** Loads the rows of each open status, oldest first. It queries by status, since open rows may be anywhere in the collection. */
 export function useBoardRows<T extends Work>(
   collection: string,
   context: string,
@@ -80,9 +80,9 @@ interface Step<T> {
 
 export interface Column<T> extends Found<T> {
   readonly title: string;
-  /** Said where there are none. */
+  /** The text for an empty column. */
   readonly empty: string;
-  /** None: nothing more is to be done. `done`: what it then is, in one word. `back`: takes it back. */
+  /** Absent in a final column. `done` names the resulting status in one word; `back` undoes the move. */
   readonly move?: (Step<T> & { readonly done: string; readonly back?: Step<T> }) | undefined;
 }
 
@@ -141,7 +141,7 @@ function Card<T extends Numbered>({ place, move, isOffered, offer, children }: C
   const disabled = !isFirm(place, performance.now());
   if (!move) return <div class="ended">{what}</div>;
   const go = () => {
-    offer(true); // before the card is gone, which nobody would hold for a keyboard
+    offer(true); // before the card disappears, since keyboard use does not hold it in place
     return move.act(row);
   };
   if (leftAt === undefined)

@@ -1,4 +1,4 @@
-// Lines over time. uPlot draws them on a canvas, which costs little also with many points.
+// A time series chart. uPlot draws them on a canvas, which is fast even with many points.
 
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
@@ -26,7 +26,7 @@ const colours = ["--line-1", "--line-2", "--line-3"];
 
 const dataOf = ({ times, lines }: Props) => [times, ...lines.map(line => line.points)] as uPlot.AlignedData;
 
-// A canvas knows no light-dark(): the colour as it is in `element` now.
+// A canvas does not support light-dark(), so colours are resolved in `element`.
 function coloursOf(element: HTMLElement): (name: string) => string {
   const probe = element.appendChild(document.createElement("i"));
   const colour = (name: string) => {
@@ -37,7 +37,7 @@ function coloursOf(element: HTMLElement): (name: string) => string {
   return colour;
 }
 
-/** While nobody points at a moment, the legend has the latest values. */
+/** Without a hovered point, the legend shows the latest values. */
 function valueAt(plot: uPlot, line: number, index: number | null): number | null | undefined {
   const points = (plot.data[line] ?? []) as readonly (number | null)[];
   return index === null ? points.findLast(value => value !== null) : points[index];
@@ -111,7 +111,7 @@ export function Chart(props: Props) {
       const pointedAt = plot.current.cursor.idx ?? null;
       plot.current.setLegend({ idxs: plot.current.series.map(() => pointedAt) });
     };
-    const turn = setTimeout(redraw); // each chart in a turn of its own: all at once would hold up a click
+    const turn = setTimeout(redraw); // one task per chart, so that redrawing does not block input
     return () => clearTimeout(turn);
   }, [props.times, props.lines]);
   return <div class="chart" ref={place} role="img" aria-label={props.title} />;

@@ -1,4 +1,4 @@
-// A <details> whose content is made, and so read from the node, only while it is open.
+// A <details> whose content is rendered, and its data loaded, only while it is open.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";

@@ -1,7 +1,7 @@
-// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration.ts). Limits are checked first;
-// what is refused, here or by the node, is shown at its field.
+// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration.ts). Limits are checked first; local and
+// server errors are shown at their fields.
 //
-// Of a row that is there already, the fields that nobody has touched follow it: their `value` may change at any time.
+// When editing a row, untouched fields follow its live values, so `value` may change at any time.
 
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -26,7 +26,7 @@ export interface Field extends Limits {
   readonly hint?: string | undefined;
   /** In place of the usual input. It has a hidden input of this name, which gets the event "put" when the form sets its value. */
   readonly control?: ComponentChildren;
-  /** A control's value as people read it. */
+  /** Formats a control's value for display. */
   readonly inWords?: (value: Value) => string;
 }
 
@@ -42,7 +42,7 @@ interface Props {
   readonly clears?: boolean;
 }
 
-const DECIMALS_MAX = 6; // the node keeps no more
+const DECIMALS_MAX = 6; // the node's precision
 
 const decimalsOf = ({ step = 1 }: Limits) => (step === "any" ? DECIMALS_MAX : Math.round(-Math.log10(step)));
 
@@ -61,7 +61,7 @@ export function numberIn(typed: string, limits: Limits): number | string {
 /** A phone's keypad for numbers has no minus sign. */
 const keysFor = (field: Field) => ((field.min ?? -1) < 0 ? "text" : decimalsOf(field) > 0 ? "decimal" : "numeric");
 
-/** A number that cannot be taken stands there as the reason why. */
+/** An invalid number is represented by its error message. */
 function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   const values: Values = {};
   for (const field of fields) {
@@ -137,7 +137,7 @@ function put(form: HTMLFormElement, { name, required }: Field, value: Value): vo
   input.dispatchEvent(new Event("put"));
 }
 
-/** What was changed in a form, compared with what it had shown. */
+/** Tracks a form's edits against the values that it displayed. */
 function useEdited(fields: readonly Field[]) {
   const form = useRef<HTMLFormElement>(null);
   const shown = useRef(new Map<string, Value>()).current;
@@ -159,14 +159,14 @@ function useEdited(fields: readonly Field[]) {
         .filter(name => shown.has(name))
         .map(name => ({ name, before: shown.get(name) ?? null, mine: values[name] ?? null }))
         .filter(({ before, mine }) => before !== mine),
-    /** These were sent; `now`: what stands in the form, as the reader may have typed on. */
+    /** `sent` was saved. `now` is the form's content, as the user may have kept typing. */
     accept: (sent: Values, now: Values) => {
       for (const { name } of fields) {
         if (touched.has(name)) shown.set(name, sent[name] ?? null);
         if (sent[name] === now[name]) touched.delete(name);
       }
     },
-    /** A reader who sends again has seen the other values. */
+    /** A user who resubmits has seen the conflicting values. */
     see: (conflict: Conflict) => {
       for (const { name, theirs } of conflict.fields) shown.set(name, theirs);
     },
@@ -186,7 +186,7 @@ interface MeanwhileProps {
   readonly onTake: () => void;
 }
 
-/** Both values of a field that two have changed, and what to do next. */
+/** Shows both values of a conflicting field, and how to resolve it. */
 const Meanwhile = ({ found: { theirs, mine }, text = value => String(value ?? "–"), onTake }: MeanwhileProps) => (
   <p class="refused" role="alert">
     {say("meanwhile", { theirs: text(theirs), mine: text(mine) })}{" "}
@@ -263,19 +263,19 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
 
 interface EditProps<R> {
   readonly path: string;
-  /** As it is now: read from `path`, so that its version is known. */
+  /** The current row. It must be read from `path`, so that its version is known. */
   readonly row: R;
   readonly fields: readonly Field[];
   readonly send: string;
   readonly method?: "PATCH" | "PUT";
-  /** What to send, where it is more than the edits. */
+  /** Builds the body if it needs more than the edits. */
   readonly bodyOf?: (edits: readonly Edit[], now: R, values: Values) => object;
-  /** It is a step of the row's life: sent also where nothing was changed. */
+  /** A status transition, which is sent even without edits. */
   readonly isStep?: boolean;
   readonly onSaved?: () => void;
 }
 
-/** A form for a row that is there already. It sends what was changed in it, and only for the version that it knows. */
+/** A form for an existing row. It sends only the edits, conditional on the known version. */
 export function EditForm<R extends object>(props: EditProps<R>) {
   const { path, row, fields, send, method = "PATCH", bodyOf, isStep = false, onSaved } = props;
   const onSend = async (values: Values, edits: readonly Edit[]) => {

@@ -1,4 +1,4 @@
-// What stands around every page: the menu, who is signed in, language and colours, and whether the page is current.
+// The frame around every page: menu, signed-in user, language, colours, and the staleness warning.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";

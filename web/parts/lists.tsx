@@ -1,5 +1,4 @@
-// Long lists, newest rows first: the newest page is kept up to date, older pages are first read as somebody scrolls down to them.
-// Also a person's own rows, and rows as cards.
+// Long lists, newest first. The first page is kept current, and older pages load on scroll. Also a user's own rows, and card lists.
 
 import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -16,8 +15,8 @@ import { say } from "./texts";
 const PAGE_SIZE = 50;
 
 /**
- * What is known once the newest page was read again. Older rows stay while nothing is missing in between. So do those that were put in
- * ahead of the node's answer, until it has them, too. The order is the node's: with shards, a higher number may be older.
+ * Merges a reloaded first page. Older rows stay if there is no gap. Optimistically added rows stay until the node returns them. The node's
+ * order is kept: with shards, a higher number may be older.
  */
 export function withNewest<T extends Numbered>(
   known: readonly T[],
@@ -40,7 +39,7 @@ export interface Rows<T> {
   readonly newest: Signal<Loaded<unknown>>;
   readonly isComplete: boolean;
   readonly readMore: () => Promise<void>;
-  /** Shows a row as it is now, before the node tells of it. */
+  /** Updates a row optimistically. */
   readonly put: (row: T) => void;
   readonly reload: () => void;
 }
@@ -54,7 +53,7 @@ export function useRows<T extends Numbered>(path: string | undefined, options: O
   const ahead = useRef<ReadonlySet<number>>(new Set());
   const { data } = newest.value;
 
-  // Before it is painted: nobody sees an empty list in between.
+  // Runs before paint, so that no empty list flashes.
   useLayoutEffect(() => {
     if (data === undefined) return;
     const rows = rowsOf<T>(data);
@@ -95,11 +94,11 @@ export function useRows<T extends Numbered>(path: string | undefined, options: O
   return { rows, newest, isComplete: rows.at(-1)?.id === oldest.value, readMore, put, reload };
 }
 
-/** How it is now: a browser that was busy tells of several changes at once, the oldest first. */
+/** Uses the last entry: a busy browser reports several changes at once, oldest first. */
 export const isInView = (changes: readonly Pick<IntersectionObserverEntry, "isIntersecting">[]) =>
   changes.at(-1)?.isIntersecting === true;
 
-/** Stands below the rows: reads more as soon as it is seen, or when it is pressed. */
+/** A button below the rows that loads more when it becomes visible or is pressed. */
 function More({ of }: { of: Pick<Rows<unknown>, "rows" | "isComplete" | "readMore"> }) {
   const place = useRef<HTMLParagraphElement>(null);
   const { length } = of.rows;
@@ -128,13 +127,13 @@ const READ_AGAIN_MS = 3000;
 interface Follow<T> {
   /** Events that may change the rows. */
   readonly when: (event: NodeEvent) => boolean;
-  /** Where a row is that is not done yet: "/orders/12". */
+  /** The path of a row that is still in progress: "/orders/12". */
   readonly underWay: (row: T) => string | undefined;
 }
 
 /**
- * Who may not read all events follows those of the newest row that is under way. They do not tell what other contexts make of it, so the
- * rows are also read again now and then, until nothing is under way.
+ * A user who may not read all events follows the newest row in progress. Its events omit the effects in other contexts, so the rows are
+ * also polled until none is in progress.
  */
 function optionsOf<T>({ when }: Follow<T>, open: string | undefined): Omit<Options, "read"> {
   if (hasRole("manager")) return { after: { when } };
@@ -146,7 +145,7 @@ function useOpen<T>({ underWay }: Follow<T>, rows: readonly T[], setOpen: (path:
   useEffect(() => setOpen(open), [open]);
 }
 
-/** A person's own rows, kept up to date also for who may not read all that happens. */
+/** A user's own rows, kept current even without access to the full event stream. */
 export function useOwnRows<T extends Numbered>(path: string | undefined, follow: Follow<T>): Rows<T> {
   const [open, setOpen] = useState<string>();
   const all = useRows<T>(path, optionsOf(follow, open));
@@ -170,7 +169,7 @@ interface ListProps<T> {
   readonly children: ComponentChildren;
 }
 
-/** `children` once there are rows, and the way to more of them. */
+/** Renders `children` once there are rows, with a button to load more. */
 export function List<T>({ of, empty, children }: ListProps<T>) {
   const list = (
     <>
@@ -187,7 +186,7 @@ export function List<T>({ of, empty, children }: ListProps<T>) {
 
 interface CardsProps<T> {
   readonly of: Rows<T>;
-  /** Said where there are no rows. */
+  /** The text for an empty list. */
   readonly empty: string;
   /** A link to where the first row is made. */
   readonly next?: ComponentChildren;

@@ -1,4 +1,4 @@
-// Whose rows a page shows. Where the node asks who one is, it knows; else the reader says so, and this browser remembers it.
+// Determines whose rows a page shows: the signed-in user's or, without sign-in, an identity that the user enters and the browser stores.
 
 import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -16,7 +16,7 @@ function saidOf(field: string): Signal<string> {
   return found;
 }
 
-/** The reader's value of a field: his phone number. Empty: nobody knows it. */
+/** The user's value of a field, such as the phone number. Empty if unknown. */
 export const me = (field: string): string => own(field) || saidOf(field).value;
 
 export function setMe(field: string, value: string): void {
@@ -31,11 +31,11 @@ interface Props {
   readonly kind: "phone" | "number";
   readonly hint?: string;
   readonly children: (me: string) => ComponentChildren;
-  /** For who has no such number yet. */
+  /** Shown to users who have no such number yet. */
   readonly newcomers?: ComponentChildren;
 }
 
-/** Shows what belongs to the reader, once it is known who he is. */
+/** Renders its children once the user is identified. */
 export function Me({ field, label, kind, hint, children, newcomers }: Props) {
   const [changing, setChanging] = useState(false);
   const known = me(field);

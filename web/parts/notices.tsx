@@ -1,4 +1,4 @@
-// Short notices in a corner: what was done, or why not, in the reader's language (the node speaks English only). Screen readers read them out.
+// Toast messages for successes and errors, in the user's language (the node speaks English only). Screen readers read them out.
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -8,14 +8,14 @@ import { language } from "../core/preferences";
 import type { Outcome } from "../core/problem";
 import { refusedInKorean, say } from "./texts";
 
-// What came of an intent whose end nobody knows (core/intents.ts).
+// The messages for intents with an unknown outcome (core/intents.ts).
 const openEnds: Readonly<Record<string, "letGo" | "givenUp" | "interrupted">> = {
   "let-go": "letGo",
   "given-up": "givenUp",
   interrupted: "interrupted",
 };
 
-/** What to tell people of a problem: in Korean its kind, and then what the node says. */
+/** The message for a problem. In Korean, the translated kind precedes the node's text. */
 export function reasonOf({ kind = "", message }: Problem): string {
   const end = openEnds[kind];
   if (end) return say(end);
@@ -33,7 +33,7 @@ export class Unsuccessful extends Error {
   }
 }
 
-/** What to tell people of a change that did not succeed. It reads as a refusal only where the node has proven one. */
+/** The message for an unsuccessful change. It reports a rejection only if the node has confirmed one. */
 export function failureOf(why: unknown): { text: string; outcome: Outcome } {
   if (why instanceof Unsuccessful) return { text: why.message, outcome: why.outcome };
   if (!(why instanceof Problem)) return { text: why instanceof Error ? why.message : String(why), outcome: "unknown" };
@@ -42,7 +42,7 @@ export function failureOf(why: unknown): { text: string; outcome: Outcome } {
   return { text: isBare ? `${say("outcomeUnknown")} (${message || status})` : reasonOf(why), outcome };
 }
 
-/** Waits for what was asked for. `reasons`: what to say of each kind of refusal: {conflict: "Somebody was faster."}. */
+/** Awaits a request. `reasons` maps problem kinds to messages: {conflict: "Somebody was faster."}. */
 export async function explained<T>(asked: Promise<T>, reasons: Readonly<Record<string, string>>): Promise<T> {
   try {
     return await asked;
@@ -77,7 +77,7 @@ export function notifyFailure(why: unknown): void {
   notify(text, outcome);
 }
 
-/** `hasPage`: the reader is signed in, or need not be. */
+/** `hasPage`: the user is signed in, or need not be. */
 export function Notices({ hasPage }: { hasPage: boolean }) {
   return (
     <div class="notices" role="status" aria-live="polite">
@@ -94,7 +94,7 @@ export function Notices({ hasPage }: { hasPage: boolean }) {
   );
 }
 
-/** Tells of changes that no answer has come for yet, and how they ended. */
+/** Reports unanswered changes, and their eventual outcomes. */
 function Unanswered({ hasPage }: { hasPage: boolean }) {
   useEffect(() => {
     if (hasPage) for (const change of resumeChanges()) change.catch(notifyFailure);

@@ -1,19 +1,19 @@
-// A list that people press on while it changes. What stands under a finger stays there: a row that is gone leaves its place to a shadow, new
-// rows come last, and the list is put in order once nobody has touched it for a moment.
+// Keeps a live list stable while it is being tapped. A removed row leaves a placeholder, and new rows are appended. The list is sorted
+// again after a short time without touches.
 
 import type { Numbered } from "../core/rows";
 
 export interface Place<T> {
   readonly row: T;
-  /** When it went; it stands there as it was. */
+  /** When the row was removed. It is still shown in its last state. */
   readonly leftAt?: number;
-  /** What stands there came only then: a finger that is on its way means what was there before. */
+  /** When the row took this position. A tap just after that was aimed at the previous row. */
   readonly since: number;
 }
 
-export const QUIET_MS = 2000; // nobody has touched the list for so long
-export const OFFERED_MS = 6000; // a step can be taken back for at least so long
-export const AIMED_MS = 500; // between the eye and the finger, and between the two taps of a double one
+export const QUIET_MS = 2000; // the time without touches before reordering
+export const OFFERED_MS = 6000; // the minimum time for which undo is offered
+export const AIMED_MS = 500; // reaction time, and the interval of a double tap
 
 export interface Touch {
   readonly at: number;
@@ -22,7 +22,7 @@ export interface Touch {
 
 const idOf = <T extends Numbered>({ row }: Place<T>) => row.id;
 
-/** The rows as they are now, in the places that they have. */
+/** Updates the rows without changing their positions. */
 export function held<T extends Numbered>(
   before: readonly Place<T>[],
   rows: readonly T[],
@@ -38,7 +38,7 @@ export function held<T extends Numbered>(
   return [...stay, ...rows.filter(row => !known.has(row.id)).map(row => ({ row, since: Number.NEGATIVE_INFINITY }))];
 }
 
-/** The rows in their order, and nothing else. */
+/** The rows in order, without placeholders. */
 export function inOrder<T extends Numbered>(
   before: readonly Place<T>[],
   rows: readonly T[],
@@ -55,7 +55,7 @@ export function inOrder<T extends Numbered>(
 export const isInOrder = <T extends Numbered>(places: readonly Place<T>[], rows: readonly T[]): boolean =>
   places.length === rows.length && places.every(({ row, leftAt }, i) => leftAt === undefined && row.id === rows[i]?.id);
 
-/** `offered`: the rows whose last step can be taken back here. */
+/** `offered`: the rows whose last step can be undone here. */
 export function mayMove<T extends Numbered>(
   places: readonly Place<T>[],
   offered: (id: number) => boolean,

@@ -1,4 +1,4 @@
-// How many: two buttons around a number.
+// A quantity stepper: two buttons around a number.
 
 import "./quantity.css";
 import { say } from "./texts";

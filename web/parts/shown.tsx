@@ -1,4 +1,4 @@
-// The states that every page with data has: it loads, it failed, there is nothing, there is something.
+// The four states of loaded data: loading, failed, empty and present.
 
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -11,7 +11,7 @@ import { type Field, Form, type Values } from "./form";
 import { reasonOf } from "./notices";
 import { say } from "./texts";
 
-/** A node that asks nobody to sign in may still ask who manages it. */
+/** A node without sign-in may still require the management token. */
 function AskManagementToken() {
   const field: Field = { name: "token", label: say("managementToken"), kind: "text", required: true };
   const give = async ({ token }: Values) => {
@@ -70,8 +70,8 @@ interface Props<T> {
 }
 
 /**
- * Data as they are, or why there are none. What was read before stays while the node is away, and where it is: somebody may be about to
- * press something in it. The frame then says once, for the whole page, that the node does not answer.
+ * Renders the data, or its loading or error state. While the node is unreachable, old data stays in place, since the user may be about to
+ * click on it. The frame reports the outage once for the whole page.
  */
 export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   const { data, problem, loading } = of.value;

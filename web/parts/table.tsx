@@ -1,8 +1,8 @@
-// Tables whose columns are declared, and what else may be wider than the page.
+// Tables with declared columns, and a container for wide content.
 
 import type { ComponentChildren, Key } from "preact";
 
-/** For what may be wider than the page, and has nothing in it that takes the focus: it scrolls by the keyboard, too. */
+/** Makes wide content without focusable elements scrollable by keyboard. */
 export function Wide({ label, children }: { label: string; children: ComponentChildren }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: without the focus no key scrolls it
@@ -14,7 +14,7 @@ export function Wide({ label, children }: { label: string; children: ComponentCh
 
 interface Heading {
   readonly title: ComponentChildren;
-  /** Of each cell of the column: "number". */
+  /** The CSS class of the column's cells: "number". */
   readonly class?: string;
 }
 
@@ -42,7 +42,7 @@ interface Props<T> {
   readonly rows: readonly T[];
   readonly keyOf: (row: T, index: number) => Key;
   readonly columns: readonly Column<T>[];
-  /** Given: the table takes the focus under this name, and scrolls by the keyboard (Wide). */
+  /** If set, the table is focusable under this label, and scrollable by keyboard (Wide). */
   readonly label?: string;
 }
 

@@ -1,4 +1,4 @@
-// How values are shown: a state, a moment, a payload, a command, and several of them by name.
+// Components that display values: a status, a time, a payload, a command, and a list of named values.
 
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
@@ -20,11 +20,11 @@ const go = () => {
 };
 if (typeof document !== "undefined") setInterval(go, 10_000);
 
-/** A moment as "3 minutes ago", with the exact time on hover. All of them go on together, once in a while. */
+/** A relative time, such as "3 minutes ago", with the exact time on hover. All instances share one clock. */
 export function Time({ at }: { at: string }) {
   const moment = parseTime(at);
   if (Number.isNaN(moment.getTime())) return <>{at}</>;
-  const isNewer = moment > now.value; // than the clock of all times, which goes on in steps
+  const isNewer = moment > now.value; // newer than the shared clock, which advances in steps
   return (
     <time dateTime={moment.toISOString()} title={exactTime(moment)}>
       {timeAgo(moment, isNewer ? moment : now.value)}
@@ -32,12 +32,12 @@ export function Time({ at }: { at: string }) {
   );
 }
 
-/** What a message, an event or a row holds, as the API writes it. */
+/** The payload of a message, event or row, in the API's format. */
 export function Payload({ of }: { of: unknown }) {
   return <pre class="payload">{JSON.stringify(of, (key, value) => (key === "_links" ? undefined : value), 2)}</pre>;
 }
 
-/** A command for somebody's terminal, and a button that copies it. */
+/** A shell command with a copy button. */
 export function Copied({ text }: { text: string }) {
   const [isCopied, setCopied] = useState(false);
   const copy = async () => {

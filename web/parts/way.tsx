@@ -1,4 +1,4 @@
-// How far something has come, step by step: ordered, paid, on its way, delivered.
+// A progress indicator with steps: ordered, paid, on its way, delivered.
 
 import "./way.css";
 import { say } from "./texts";
@@ -9,12 +9,12 @@ export interface Step {
   readonly state: "done" | "now" | "next" | "off";
 }
 
-/** The steps up to the one that was reached last (-1: none yet). The next one is under way; of what has ended, nothing is. */
+/** The steps, completed up to index `reached` (-1: none). The next step, if any, is in progress. */
 export function stepsTo(labels: readonly string[], reached: number): readonly Step[] {
   return labels.map((label, i) => ({ label, state: i <= reached ? "done" : i === reached + 1 ? "now" : "next" }));
 }
 
-/** The steps of what was canceled after the first one. */
+/** The steps of a workflow that was canceled after its first step. */
 export const stepsCanceled = (first: string, canceled: string): readonly Step[] => [
   { label: first, state: "done" },
   { label: canceled, state: "off" },

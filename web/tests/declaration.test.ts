@@ -13,7 +13,7 @@ const takes = (...names: string[]) => {
   return { requestBody: { content: { "application/json": { schema } } }, responses: {} };
 };
 
-// A system with one aggregate, which nobody has heard of, and one view; in the forms that the node writes.
+// A fictional system with one aggregate and one view, in the node's OpenAPI format.
 const ovens: Document = {
   paths: {
     "/": { get: answer("linksOnly") },

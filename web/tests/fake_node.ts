@@ -1,4 +1,4 @@
-// Answers what the pages ask for, in place of a node.
+// A fake node that answers the pages' requests.
 
 export interface Asked {
   readonly method: string;
@@ -13,7 +13,7 @@ export type Answer =
   | { readonly status: number; readonly body?: unknown; readonly version?: number; readonly retryAfterS?: number }
   | undefined;
 
-/** Each request gets the next answer, and the last one again. Returns what was asked. */
+/** Each request gets the next response, and the last one repeats. Returns the recorded requests. */
 export function answering(...answers: readonly Answer[]): readonly Asked[] {
   const asked: Asked[] = [];
   globalThis.fetch = async (path, init = {}) => {

@@ -14,7 +14,7 @@ async function until(holds: () => boolean): Promise<void> {
     assert.ok(performance.now() < deadline, `never: ${holds}`);
 }
 
-/** Returns what lets so many heartbeats pass. */
+/** Returns a function that advances time by a number of heartbeats. */
 function clockOf(t: TestContext): (heartbeats: number) => void {
   let now = Date.now();
   t.mock.method(Date, "now", () => now);

@@ -14,7 +14,7 @@ const context = (name: string, more: Partial<ContextState> = {}): ContextState =
   deadLetters: 0,
   ...more,
 });
-/** With those facts that count here. */
+/** Has only the fields that these tests need. */
 const health = (components: object) => ({ status: "DOWN", groups: [], components }) as unknown as Health;
 const pagesOf = (all: ReturnType<typeof problemsOf>) => all.map(({ page }) => page);
 

@@ -1,5 +1,5 @@
-// What a newcomer does first in each system, with one click: the same as run.sh proposes. It makes real rows, so it is offered only
-// while the system is not in use.
+// The one-click first request of each system: the same as run.sh proposes. It creates real rows, so it is offered only while the system is
+// not in use.
 
 import { read } from "../core/node";
 import { type AnyRow, create, rowsOf } from "../core/rows";
@@ -8,7 +8,7 @@ import { nodeCurrency } from "../core/site";
 
 export interface First {
   readonly collection: string;
-  /** A context that nobody waits for: while it is stopped, orders go on. */
+  /** An asynchronous context: orders succeed while it is stopped. */
   readonly stops: string;
   /** Collections that are filled when the system is set up. */
   readonly setUp: readonly string[];
@@ -21,7 +21,7 @@ const SAMPLE_CUSTOMER = "Sample customer";
 
 const day = (daysAhead: number) => new Date(Date.now() + daysAhead * 86_400_000).toISOString().slice(0, 10);
 
-// Some stay in the coming year, so that it is free where the hotel looks at that.
+// A random stay in the coming year, likely to be free if the hotel rejects overlaps.
 function stay() {
   const arrival = 1 + Math.floor(Math.random() * 360);
   return { startDate: day(arrival), endDate: day(arrival + 3) };

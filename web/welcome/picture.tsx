@@ -1,4 +1,4 @@
-// Who told whom, as it builds up: a tree of actors, from the order to all that followed from it.
+// An animated causal tree of the actors that an order involved.
 
 import { useEffect, useState } from "preact/hooks";
 import { contextOf, numberOf, type Placed, type Step, type Tree, withAllThatFollowed } from "../console/trace/steps";
@@ -6,22 +6,20 @@ import { duration } from "../core/format";
 import { say } from "./texts";
 import "./picture.css";
 
-/** When an actor appears, in the order in which they were told, and when "on disk" does. */
+/** When an actor and its "on disk" label appear. Actors appear in message order. */
 interface Scene {
   readonly appears: number;
   readonly onDisk: number;
-  /** In truth: ms since the order came. Undefined: the node does not know it any more. */
+  /** The real time since the order arrived, in ms. Undefined if the node no longer has it. */
   readonly onDiskMs: number | undefined;
 }
 
 const causeOf = (place: string) => place.slice(0, place.lastIndexOf("."));
 
-/**
- * `steps`: each behind its cause. An actor that is asked is on disk together with its asker, in one commit: after the last of them was asked.
- */
+/** `steps` are in causal order. The actors of one chain become durable in one commit, after its last ask. */
 export function scenesOf(steps: readonly Placed[]): ReadonlyMap<string, Scene> {
   const at = new Map<string, Step>(steps.map(({ place, step }) => [place, step]));
-  const askers = new Map<string, string>(); // place → who began the chain of asks that it is a part of
+  const askers = new Map<string, string>(); // position → the root of its chain of asks
   const last = new Map<string, number>(); // the last that was asked in that chain
   steps.forEach(({ step, place }, i) => {
     const asker = step.cause === "ask" ? (askers.get(causeOf(place)) ?? place) : place;
@@ -56,7 +54,7 @@ function State({ step, onDiskMs }: { step: Step; onDiskMs: number | undefined })
 }
 
 function Actor({ step, place, scenes }: { step: Step; place: string; scenes: ReadonlyMap<string, Scene> }) {
-  // An actor that itself writes to people is shown once.
+  // An actor that sends its own notifications is shown once.
   const isOwnMessage = (next: Step) => next.cause === "notification" && next.aggregate === step.aggregate;
   const { appears = 0, onDisk = 0, onDiskMs } = scenes.get(place) ?? {};
   return (
@@ -92,7 +90,7 @@ export function Picture({ tree }: { tree: Tree }) {
   const [root] = tree.steps;
   const steps = root ? withAllThatFollowed(root, "0") : [];
   const [isSlow, setSlow] = useState(true);
-  // What follows later appears at once.
+  // Later steps appear immediately.
   useEffect(() => {
     const timer = setTimeout(setSlow, (steps.length + 2) * SCENE_MS, false);
     return () => clearTimeout(timer);

@@ -1,4 +1,4 @@
-// Shown where the node asks who one is, and nobody is signed in: by a one-time link, by the OpenID provider, or with a token.
+// The sign-in page: by one-time link, OpenID provider or token.
 
 import { Problem } from "../core/node";
 import { place } from "../core/router";
@@ -11,7 +11,7 @@ import "./sign_in.css";
 
 const tokenCommand = `${programName} token ./secrets --role customer --claim phoneNumber=01012345678`;
 
-// Why a token does not count belongs beside the field, whatever the node says it is about.
+// Show any rejection at the token field, whichever field the node names.
 async function signIn({ token }: Values): Promise<void> {
   try {
     await signInWithToken(String(token).trim());
@@ -42,7 +42,7 @@ export function SignIn() {
         <HowToJoin />
       </div>
     );
-  const { path, query: asked } = place.value; // this page again, once he has signed in
+  const { path, query: asked } = place.value; // return to this page after the sign-in
   const query = new URLSearchParams(asked);
   const wasRefused = query.get("signIn") === "refused";
   query.delete("signIn");

@@ -21,14 +21,14 @@ import { Picture } from "./picture";
 import { say } from "./texts";
 import "./welcome.css";
 
-// The node's own process: its number is in the directory of its data.
+// The node's process id is stored in its data directory.
 function useKillCommand(): string {
   const [settings] = useLoaded<readonly Setting[]>("/actuator/settings");
   const directory = settings.value.data?.find(setting => setting.name === "data.directory")?.value ?? "data";
   return `kill -9 $(cat ${directory}/lock)`;
 }
 
-// A process that was gone, seen from here: the stream was lost, and came back.
+// Detects a restart: the stream was lost and has reconnected.
 function useReturn(): boolean {
   const [seen, setSeen] = useState({ lost: false, returned: false });
   const note = (state: StreamState) => {
@@ -100,7 +100,7 @@ function Stop({ context: name, onOrder, isStopped, onDone }: Props & { isStopped
   );
 }
 
-/** The third step. `context`: the one to stop. Where the node lets nobody manage it from here, the process can still be killed. */
+/** The third step. `context`: the one to stop. If management is unavailable here, the process can still be killed. */
 function Break(props: Props) {
   const [contexts, reload] = useLoaded<readonly ContextState[]>("/actuator/contexts");
   const { data, loading } = contexts.value;
@@ -134,7 +134,7 @@ function LookAround() {
   );
 }
 
-const SOON_MS = 1000; // for what no event tells: a message to a customer
+const SOON_MS = 1000; // polls for notifications, which have no event
 
 const doing = systemName as "cafeteria";
 
@@ -168,7 +168,7 @@ function Happened({ path }: { path: string }) {
   );
 }
 
-/** Until the customer had his answer. */
+/** The time until the customer got the response. */
 const answeredMs = ({ steps: [root], durationMs }: Tree) => root?.committedMs ?? root?.handledMs ?? durationMs;
 
 function Steps({ first, onInUse }: { first: First; onInUse: () => void }) {

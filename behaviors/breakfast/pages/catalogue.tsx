@@ -1,4 +1,4 @@
-// What there is to eat today, and ordering it. The stock is the one of this moment.
+// Today's catalogue with live stock, and the order form.
 
 import { useState } from "preact/hooks";
 import { money, number } from "../../../web/core/format";

@@ -1,4 +1,4 @@
-// Who orders. A newcomer joins here, and gets a number; a customer changes what is known of him, and leaves.
+// The customer's account page: join and get a number, edit details, or leave.
 
 import type { ComponentChildren } from "preact";
 import { useLoaded } from "../../../web/core/live";
@@ -62,7 +62,7 @@ function Known({ path }: { path: string }) {
   );
 }
 
-/** What is known of a customer, for himself. */
+/** The customer's own details. */
 export const Membership = ({ customer }: { customer: string }) => (
   <Details title={say("myData")}>
     <Known path={`/customers/${customer}`} />

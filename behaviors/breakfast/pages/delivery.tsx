@@ -1,4 +1,4 @@
-// The riders' board: what waits, what is on its way, and what has arrived since the page was opened.
+// The riders' board: deliveries that are waiting, in transit, or completed since the page was opened.
 
 import { useState } from "preact/hooks";
 import { eventsOf, useEvents, useLoaded } from "../../../web/core/live";
@@ -13,7 +13,7 @@ import { say } from "./texts";
 type Delivery = Pick<components["schemas"]["delivery"], "status"> & Numbered;
 type Order = components["schemas"]["myOrder"] & Numbered;
 
-const NEWEST_ORDERS = 200; // read together; an older one alone, as its delivery is still open
+const NEWEST_ORDERS = 200; // loaded in one request; older orders with an open delivery are loaded individually
 const ARRIVED_MAX = 20;
 
 const open: readonly Delivery["status"][] = ["Ordered", "Delivery Start"];
@@ -24,11 +24,11 @@ interface ContentProps {
   readonly foodName: (id: number) => string;
 }
 
-/** What is in an order, for who may know: riders see the numbers. */
+/** An order's contents, for roles that may read them. Riders see only the numbers. */
 function Content({ id, newest, foodName }: ContentProps) {
   const known = newest?.find(({ orderid }) => orderid === id);
   const isOlder = newest !== undefined && !known && id < (newest.at(-1)?.orderid ?? 0);
-  const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined, { isConstant: true }); // food and quantity are;
+  const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined, { isConstant: true }); // food and quantity never change
   const order = known ?? alone.value.data;
   return <small>{order && `${foodName(order.foodcatlogid)} × ${order.qty}`}</small>;
 }

@@ -1,4 +1,4 @@
-// What there is to eat, with the stock as it is now.
+// The catalogue with live stock.
 
 import type { ComponentChildren } from "preact";
 import { anyEventOf, useLoaded } from "../../../web/core/live";
@@ -36,7 +36,7 @@ export function FoodCards({
   );
 }
 
-/** What an order calls a food: it may have left the catalogue. */
+/** The name of an ordered food, which may no longer be in the catalogue. */
 export function useFoodNames(): (id: number) => string {
   const foods = useFoods()[0].value.data ?? [];
   return id => foods.find(food => food.foodCatalogId === id)?.name ?? say("food", { id });

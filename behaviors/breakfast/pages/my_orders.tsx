@@ -1,4 +1,4 @@
-// What a customer has ordered, how far it has come, and canceling it while it is not there yet.
+// A customer's orders with their status. An order can be canceled until it is delivered.
 
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";

@@ -1,4 +1,4 @@
-// What customers, riders and the manager of a breakfast delivery use.
+// The breakfast system's pages for customers, riders and the manager.
 
 import type { Page } from "../../../web/pages";
 import { say } from "./texts";

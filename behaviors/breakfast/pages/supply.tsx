@@ -1,4 +1,4 @@
-// What the manager offers: new foods, and the stock and price of those that are there.
+// The manager's catalogue page: add foods, and edit stock and prices.
 
 import { money, number } from "../../../web/core/format";
 import { anyEventOf, useLoaded } from "../../../web/core/live";
@@ -31,7 +31,7 @@ async function add(values: Values): Promise<void> {
   notify(say("offered", { food: String(values.name), price: money(Number(values.price)) }));
 }
 
-/** The view of the foods has no versions: what is changed is read itself. */
+/** View rows have no versions, so the form loads the aggregate itself. */
 function Change({ path }: { path: string }) {
   const [food, readAgain] = useLoaded<Catalog>(path, { after: anyEventOf("foodCatalog") });
   return (

@@ -26,7 +26,7 @@ namespace {
 enum : std::uint16_t { in_customer, in_catalog, in_order, in_pay, in_delivery };
 enum : std::size_t { my_orders, catalog_views };
 
-/// By catalogue: what was put into stock from outside, whoever ordered it since.
+/// The stock supplied for each catalogue entry, regardless of later orders.
 using supply = std::map<std::uint64_t, std::int64_t>;
 
 value two(std::int64_t catalog_id = 1, std::int64_t customer_id = 1) { return value::of(place_order{2, catalog_id, customer_id}); }
@@ -41,7 +41,7 @@ void open_shop(board& b, supply& put_in, std::uint64_t catalogs, std::int64_t st
 
 bool stands(const order& o) { return o.status != delivery_status::canceled; }
 
-/// What holds at any moment.
+/// Invariants that always hold.
 void nothing_false_is_shown(const board& b) {
   for (const auto& [id, c] : b.collection<catalog>(in_catalog)) CHECK(c->stock >= 0);
   for (const auto& [id, o] : b.collection<order>(in_order)) {
@@ -62,7 +62,7 @@ void nothing_false_is_shown(const board& b) {
   }
 }
 
-/// What holds whenever every message has been delivered.
+/// Invariants that hold once all messages are delivered.
 void all_is_well(const board& b, std::uint64_t tried, const supply& put_in, bool auto_ship) {
   nothing_false_is_shown(b);
   auto left = put_in;
@@ -106,7 +106,7 @@ void all_is_well(const board& b, std::uint64_t tried, const supply& put_in, bool
     CHECK(row->catalog_id == o->catalog_id);
     CHECK(row->qty == o->qty);
     CHECK(row->delivery_id == number);
-    // Where a cancel that failed met a delivery before it was prepared, the row says nothing until the delivery starts.
+    // If a failed cancel arrived before the delivery was prepared, the row has no status until the delivery starts.
     CHECK((row->status == d->status || (!row->status && d->status == delivery_status::ordered)));
   }
   CHECK(b.recorded<order_canceled>().size() == cancels);

@@ -1,4 +1,4 @@
-// The breakfast: what is not in the stock is in orders that stand; each order has its payment and its delivery, in agreement with it.
+// The breakfast workload. Stock plus live orders equals the supply, and each order agrees with its payment and delivery.
 #include "behaviors/breakfast/breakfast.hpp"
 
 #include "behaviors/breakfast/catalog.hpp"
@@ -18,7 +18,7 @@ using testing::chance;
 namespace {
 
 constexpr std::uint64_t catalogs = 3, customers = 2;
-constexpr std::int64_t supplied = 40;  // of each: some orders find too little
+constexpr std::int64_t supplied = 40;  // per food; low enough that some orders run out of stock
 
 std::vector<wish> opening() {
   std::vector<wish> all;
@@ -47,7 +47,7 @@ wish next(chance& random, const knowledge& known) {
 
 bool stands(const order& o) { return o.status != delivery_status::canceled; }
 
-// Takes what stands from what was supplied.
+// Subtracts a live order from the supply.
 void check_order(std::uint64_t id, const order& o, const final_state& end, bool auto_ship, findings& found) {
   const auto payed = end.door.get({false, end.system.context_named("pay").index}, id);
   const auto delivered = end.door.get({false, end.system.context_named("delivery").index}, id);

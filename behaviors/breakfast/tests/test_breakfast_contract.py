@@ -113,7 +113,7 @@ def test_a_bad_customer_is_refused(node, body, status, named):
     before = total(node, "customers"), node.get(f"/customers/{customer}").json()
     refused(node.post("/customers", json=body), status, named)
     refused(node.request("PUT", f"/customers/{customer}", json=body), status, named)
-    if body:  # to change nothing is allowed
+    if body:  # an empty change is allowed
         refused(node.patch(f"/customers/{customer}", json=body), status, named)
     assert (total(node, "customers"), node.get(f"/customers/{customer}").json()) == before
 

@@ -1,10 +1,10 @@
-// An amount of which the page shows the consequences while it is typed: the change, or what the drawer lacks.
+// An amount input whose result updates while typing: the change due, or the drawer's shortfall.
 
 import { useId } from "preact/hooks";
 import { numberIn } from "../../../web/parts/form";
 import { amountField, amountLimits, toMinor } from "./forms";
 
-/** In minor units. Undefined: it is no amount. */
+/** In minor units, or undefined if the text is not an amount. */
 export function amountIn(typed: string): number | undefined {
   const value = numberIn(typed, amountLimits());
   return typeof value === "number" ? toMinor(value) : undefined;

@@ -1,4 +1,4 @@
-// The barista's board: what is new, what is being made, what is ready. One tap moves a drink on.
+// The barista's board: new, in-progress and ready drinks. One tap advances a drink.
 
 import { parseTime } from "../../../web/core/format";
 import { TitleWithBell } from "../../../web/parts/bell";
@@ -23,7 +23,7 @@ function Waited({ since }: { since: Date }) {
   );
 }
 
-/** One from before the `latest` day names its day: another ticket may have the same number. */
+/** A ticket from before the `latest` day shows its day: another ticket may have the same number. */
 function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
   const { id, pickupNumber, day, createTime, amendments = 0, lines = [], note } = drink;
   return (

@@ -1,4 +1,4 @@
-// What somebody is about to order. Pure functions: each returns a new basket.
+// The basket. Pure functions: each returns a new basket.
 
 export interface Option {
   readonly name: string;
@@ -59,7 +59,7 @@ export function merged(basket: Basket): Basket {
   return lines;
 }
 
-/** One more of a product. One that has options becomes the last line, so that they can be chosen. A full basket is returned as it is. */
+/** Adds one unit. A product with options becomes the last line, so that they can be chosen. A full basket is returned as it is. */
 export function withProduct(basket: Basket, product: Product): Basket {
   const line = lineOf(product, [], 1);
   const next = product.options?.length ? [...merged(basket), line] : merged([...basket, line]);
@@ -86,7 +86,7 @@ export type Correction = { readonly productName: string } & (
   | { readonly kind: "priceChanged"; readonly before: number; readonly now: number }
 );
 
-/** The basket as the present menu sells it, and what the customer has to be told. */
+/** Updates the basket to the current menu, and lists the corrections to show to the customer. */
 export function corrected(basket: Basket, menu: readonly Product[]): { basket: Basket; corrections: Correction[] } {
   const corrections: Correction[] = [];
   const lines = basket.flatMap(line => {

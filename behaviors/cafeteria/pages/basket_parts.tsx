@@ -1,4 +1,4 @@
-// What the shop and the counter fill a basket with: the menu by categories, the options of a line, and the lines.
+// Basket components for the shop and the counter: the menu by categories, the options of a line, and the lines.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -10,7 +10,7 @@ import { say } from "./basket_texts";
 import { money, publicPath } from "./in_shop";
 import "./basket.css";
 
-/** It is loaded when it comes near the screen. Without a picture: the first letters of its name. */
+/** Loaded lazily. Without a picture, shows the first letters of the product's name. */
 export function Picture({ product: { pictureId, productName } }: { product: Product }) {
   const box = useRef<HTMLSpanElement>(null);
   const [isNear, setNear] = useState(false);
@@ -35,7 +35,7 @@ interface MenuProps {
   readonly menu: readonly Product[];
   readonly basket: Basket;
   readonly onChoose: (product: Product) => void;
-  /** By default, what is sold out. */
+  /** By default, sold-out products are disabled. */
   readonly isDisabled?: (product: Product) => boolean;
 }
 
@@ -136,7 +136,7 @@ export function OptionChips({ menu, basket, index, onChange }: BasketProps & { i
   );
 }
 
-/** What a line is and costs, in a basket or an order. */
+/** A line's description and price, in a basket or an order. */
 export function LineSummary({
   name,
   options,

@@ -1,4 +1,4 @@
-// The last step of a guest's order: the lines, a note, and the button. A refusal leaves all of it as it was.
+// The last step of a guest's order: the lines, a note, and the button. A rejection preserves the input.
 
 import { useEffect, useState } from "preact/hooks";
 import { waiting } from "../../../web/core/intents";
@@ -24,7 +24,7 @@ interface Draft {
 const STORED_AS = "crema.draft";
 const EMPTY: Draft = { basket: [], note: "", email: "" };
 
-/** What the guest has chosen and typed. It survives a reload of the tab. */
+/** The guest's basket and input. It survives a reload of the tab. */
 export function useDraft(): [Draft, (changes: Partial<Draft>) => void] {
   const [draft, setDraft] = useState<Draft>(() => JSON.parse(sessionStorage.getItem(STORED_AS) ?? "null") ?? EMPTY);
   const change = (changes: Partial<Draft>) => {

@@ -17,7 +17,7 @@ export interface Draft {
   /** The order that it changes, and the version that was seen. */
   readonly order?: Order;
   readonly version?: string | undefined;
-  /** It stays as it is until the node has answered. */
+  /** The draft is locked until the node responds. */
   readonly isSent?: boolean;
 }
 
@@ -26,7 +26,7 @@ export const basketOf = (order?: Order): Basket =>
 
 const keyOf = ({ productId, options }: Line) => JSON.stringify([productId, options.toSorted()]);
 
-// What the order had before keeps its price. All else follows the menu.
+// The order's existing lines keep their prices. New lines follow the menu.
 function priced({ basket, order }: Draft, menu: readonly Product[]) {
   const sold = basketOf(order);
   const each = basket.map(line => {
@@ -41,7 +41,7 @@ interface Props {
   readonly draft: Draft;
   readonly offersProvider: boolean;
   readonly onChange: (draft: Draft) => void;
-  /** Without an order: it was discarded. */
+  /** Called without an order if the draft was discarded. */
   readonly onEnd: (order?: Order, instruction?: string) => void;
 }
 

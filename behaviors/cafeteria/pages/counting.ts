@@ -29,6 +29,6 @@ interface Dated {
 export const latestDay = (all: readonly Dated[], atLeast = "") =>
   all.reduce((latest, { day = "" }) => (day > latest ? day : latest), atLeast);
 
-/** Pickup numbers begin anew each day, so only those of the latest day are called. Once that is over, only those of the last hour. */
+/** Pickup numbers restart each day, so only those of the latest day are called. Once that is over, only those of the last hour. */
 export const isCalled = ({ day, createTime }: Dated, latest: string, today: string, now: Date) =>
   day === latest && (day >= today || now.getTime() - parseTime(createTime).getTime() < HOUR_MS);

@@ -1,4 +1,4 @@
-// The business day: what it has brought, the count of the drawer that closes it, and the days that are closed.
+// The business day: its totals, the cash count that closes it, and the closed days.
 
 import { useState } from "preact/hooks";
 import { number, parseTime } from "../../../web/core/format";

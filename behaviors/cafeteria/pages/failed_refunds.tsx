@@ -1,4 +1,4 @@
-// Money that the provider did not give back, of any day. It waits for a manager.
+// Failed refunds of any day, which need a manager's action.
 
 import { anyEventOf, useLoaded } from "../../../web/core/live";
 import { request } from "../../../web/core/node";

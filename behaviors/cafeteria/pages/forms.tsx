@@ -1,4 +1,4 @@
-// What the forms of owner and staff share. They show values as people type them, which is not how the node has them.
+// Helpers for the owner's and staff's forms. They convert between displayed values and API values.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Conflict, type Edit, type Value } from "../../../web/core/edits";
@@ -25,7 +25,7 @@ export const amountField = (name: string, label: string, amount?: number, code =
 
 export const percent = { kind: "number", min: 0, max: 100, step: 0.001 } as const;
 
-/** The values of `fields` after the edits. Throws a Conflict where somebody else has changed an edited field. */
+/** The values of `fields` after the edits. Throws a Conflict if another user has changed an edited field. */
 export function withEdits(fields: readonly Field[], edits: readonly Edit[]): Record<string, Value> {
   const values = Object.fromEntries(fields.map(({ name, value }) => [name, value === "" ? null : (value ?? null)]));
   const both = edits

@@ -1,4 +1,4 @@
-// The two ways in which money goes back: a void before the drink is made, and a refund after it.
+// The two ways to return money: a void before the drink is made, and a refund after it.
 
 import { useState } from "preact/hooks";
 import { type Field, Form, type Values } from "../../../web/parts/form";
@@ -9,7 +9,7 @@ import { say } from "./staff_texts";
 
 interface Props {
   readonly order: Order;
-  /** With what to do about the money. */
+  /** Receives the instruction for returning the money. */
   readonly onDone: (instruction: string) => void;
 }
 

@@ -11,7 +11,7 @@ export type Order = components["schemas"]["mypage"] & Numbered;
 
 export interface OrderLink {
   readonly id: number;
-  /** Empty: the order is read as whoever is signed in. */
+  /** If empty, the order is read as the signed-in user. */
   readonly key: string;
 }
 
@@ -53,7 +53,7 @@ function attemptOf(body: object): Attempt {
   return { body, guestKey: "phoneNumber" in body ? "" : newKey(), idempotencyKey: newKey(), since: Date.now() };
 }
 
-/** Places an order once. With a phone number it is that of the customer who is signed in. */
+/** Places an order idempotently. An order with a phone number belongs to the signed-in customer. */
 export async function placeOrder(body: object): Promise<{ link: OrderLink; paymentUrl: Order["paymentUrl"] }> {
   const attempt = attemptOf(body);
   sessionStorage.setItem("crema.attempt", JSON.stringify(attempt));

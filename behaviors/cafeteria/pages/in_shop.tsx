@@ -1,4 +1,4 @@
-// The shop as its manager has set it up. A page that shows money or days waits until that is known.
+// The shop's settings. Pages that show money or dates wait until they are loaded.
 
 import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
@@ -13,14 +13,14 @@ import type { PageProps, Storefront } from "../../../web/pages";
 import { Shown } from "../../../web/parts/shown";
 import type { components } from "./schema";
 
-// Currencies by their digits behind the point, where these are not two.
-// ISO 4217's own list. Intl tells how many digits people write, which is fewer for some (IQD) and may change with the browser's version.
+// Currencies that do not have two decimal places, from ISO 4217. Intl gives the customary number of digits, which is fewer for some (IQD)
+// and may change with the browser's version.
 const notTwo: Readonly<Record<number, string>> = {
   0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF",
   3: "BHD IQD JOD KWD LYD OMR TND",
 };
 
-/** Amounts are whole numbers of a currency's minor unit: won, cents. How many of them make one: 100 of "EUR". 1 without a currency. */
+/** Minor units per major unit: 100 for "EUR", or 1 without a currency. Amounts are integers in minor units. */
 export const minorUnitsOf = (currency: string): number =>
   currency ? 10 ** Number(Object.entries(notTwo).find(([, codes]) => codes.includes(currency))?.[0] ?? 2) : 1;
 
@@ -32,7 +32,7 @@ export const currency = () => setUp.value?.currency ?? nodeCurrency;
 export const timeZone = () => setUp.value?.timeZone ?? shopZone;
 export const today = () => dayInShop(new Date(), timeZone());
 
-/** An amount as the node has it. */
+/** Formats an amount given in minor units. */
 export const money = (amount: number) => inCurrency(amount / minorUnitsOf(currency()), currency());
 
 async function readSetUp(path: string, end: AbortSignal): Promise<true> {
@@ -45,7 +45,7 @@ async function readSetUp(path: string, end: AbortSignal): Promise<true> {
 /** A café that is set up has a name. Only such a café takes orders from guests. */
 export const isCafe = () => Boolean(setUp.value?.name);
 
-// One for the browser, so that its tabs share their streams. No order belongs to it.
+// One key per browser, so that its tabs share their streams. No order belongs to it.
 function browsingKey(): string {
   const key = localStorage.getItem("crema.browsingKey") ?? newKey();
   localStorage.setItem("crema.browsingKey", key);

@@ -1,4 +1,4 @@
-// What the cafeteria offers. Until its manager makes a menu, the node takes any product at any price, and the shop shows samples.
+// The menu. Until its manager creates one, the node accepts any product at any price, and the shop shows samples.
 
 import { anyEventOf, useLoaded } from "../../../web/core/live";
 import { read } from "../../../web/core/node";
@@ -21,12 +21,12 @@ export function useMenu() {
 }
 
 interface Drink {
-  /** As the API has it: `productName`. */
+  /** The API's `productName`. */
   readonly product: string;
   readonly en: string;
   readonly ko: string;
   readonly price: number;
-  /** Its colour in the cup, and of what is on top. */
+  /** The colors of the drink and its topping. */
   readonly liquid: string;
   readonly foam?: string;
   readonly cold?: boolean;
@@ -50,7 +50,7 @@ export const samples: readonly Product[] = drinks.map(({ product, price }, id) =
 
 const drinkOf = (product: string): Drink | undefined => drinks.find(drink => drink.product === product.toLowerCase());
 
-/** The drink's name in the reader's language; what is no sample is called as it was ordered. */
+/** The localized name of a sample drink. Other products keep the name in the order. */
 export const nameOf = (product: string): string => drinkOf(product)?.[language.value] ?? product;
 
 const plain = { liquid: "#8a6a50", foam: undefined, cold: false };
@@ -63,7 +63,7 @@ const Steam = () => (
 );
 const Straw = () => <path d="M33 34 38 6h6" {...pen} stroke-linecap="round" opacity="0.6" />;
 
-/** A drink, drawn. It says nothing that does not stand beside it in words. */
+/** A decorative drawing of a drink. The adjacent text carries the same information. */
 export function Cup({ product, size = 48 }: { product: string; size?: number }) {
   const { liquid, foam, cold } = drinkOf(product) ?? plain;
   return (

@@ -1,4 +1,4 @@
-// Months as the sales have them, "202602", and their days, "2026-02-28".
+// Months in the format of sales, "202602", and their days, "2026-02-28".
 
 import { calendarFormat } from "../../../web/core/format";
 

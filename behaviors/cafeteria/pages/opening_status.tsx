@@ -1,4 +1,4 @@
-// Whether the café is open, with the hours of the week behind it.
+// Whether the café is open, with expandable weekly hours.
 
 import { calendarFormat } from "../../../web/core/format";
 import { Facts, now } from "../../../web/parts/values";

@@ -30,7 +30,7 @@ export const optionsInWords = (value: Value) =>
     .map(({ name, price }) => `${name} +${price || 0}`)
     .join(", ") || "–";
 
-/** As the node takes them. Throws a Problem for the field. */
+/** Converts the options to the API's format. Throws a Problem for the field. */
 export const optionsIn = (value: Value | undefined) =>
   rowsIn(value).map((row, at, all) => {
     const name = row.name.trim();

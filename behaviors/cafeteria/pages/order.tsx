@@ -1,4 +1,4 @@
-// One order as its guest follows it: order?number=N#KEY. The provider returns here without the key. Without a number: the recent orders.
+// A guest's order tracking page: order?number=N#KEY. The provider returns here without the key. Without a number: the recent orders.
 
 import { useEffect, useState } from "preact/hooks";
 import { go, href, place } from "../../../web/core/router";

@@ -1,4 +1,4 @@
-// One order for the staff, live: its number and lines, and all that can be done with it now.
+// The staff's live panel for one order: its number, lines and available actions.
 
 import { useState } from "preact/hooks";
 import { anyEventOf, useLoaded } from "../../../web/core/live";
@@ -74,7 +74,7 @@ const Lines = ({ order: { lines = [], note, amt, refunded, refund } }: { order: 
 
 interface Props {
   readonly id: number;
-  /** What to do about the money, after the step that has led here. */
+  /** The payment instruction from the previous step. */
   readonly instruction?: string | undefined;
   readonly onAmend?: (order: Order, version: string | undefined) => void;
   readonly showsReceipts?: boolean;
@@ -90,7 +90,7 @@ export function OrderPanel({ id, onAmend, showsReceipts = false, ...props }: Pro
     show(undefined);
     again();
   };
-  // By an Act, so that the form ignores the second tap of a double tap.
+  // Uses an Act, so that the form ignores the second tap of a double tap.
   const open = (next: typeof form) => async () => {
     instruct("");
     show(next);
@@ -102,7 +102,7 @@ export function OrderPanel({ id, onAmend, showsReceipts = false, ...props }: Pro
     const receipt = showsReceipts ? undefined : receipts.at(-1);
     const pay = (payment: Payment) =>
       send(`/orders/${id}/pay`, { ...payment, amt }).then(() => done(changeFor(payment, amt)));
-    // After somebody else's refund, the form begins anew and has no reason, so a tap that is on its way refunds nothing.
+    // After another user's refund, the form resets and clears its reason, so an imminent tap refunds nothing.
     if (form && may[form])
       return (
         <>

@@ -1,4 +1,4 @@
-// The orders of one phone number as they live, and what became of cancels that were asked for on this page.
+// The live orders of one phone number, and the results of cancellations requested on this page.
 
 import { useState } from "preact/hooks";
 import type { NodeEvent } from "../../../web/core/events";
@@ -29,15 +29,15 @@ type Shown =
   | "pickupNumber";
 export type Order = Pick<components["schemas"]["mypage"], Shown> & Numbered;
 
-/** A cancel is accepted at once, and taken back where the drink was started already. */
+/** A cancel is accepted immediately, and reverted if the drink was already started. */
 export const isRefused = ({ id, status }: Order, canceled: ReadonlySet<number>) =>
   canceled.has(id) && ["Receipted", "Made", "HandedOver"].includes(status);
 
 export interface LiveOrders extends Rows<Order> {
-  /** The numbers of those for which this page asked it. */
+  /** The orders that this page asked to cancel. */
   readonly canceled: ReadonlySet<number>;
   readonly cancel: (order: Order) => Promise<void>;
-  /** What became of the cancel was seen. */
+  /** Call it once the user has seen the cancel's result. */
   readonly forget: (id: number) => void;
 }
 
@@ -46,16 +46,16 @@ export const phoneField = (value: string) =>
 
 const lastDigits = (phone: unknown) => String(phone).normalize("NFKC").replace(/\D/g, "").slice(-6);
 
-/** However the reader has spelled the number. */
+/** Matches any spelling of the phone number. */
 export const mayBeOf = (event: NodeEvent, phone: string) => lastDigits(event.phoneNumber) === lastDigits(phone);
 
-/** `phone` empty: none. */
+/** An empty `phone` gives no orders. */
 export function useOrders(phone: string): LiveOrders {
   const [canceled, setCanceled] = useState<ReadonlySet<number>>(new Set());
   const path = phone ? `/mypages/search/findByPhoneNumber?phoneNumber=${encodeURIComponent(phone)}` : undefined;
   const all = useOwnRows<Order>(path, {
     when: event => mayBeOf(event, phone),
-    // The order tells of the money. The drink tells all that comes after the payment.
+    // The order's events cover the payment. The drink's events cover all later steps.
     underWay: ({ id, status, refund }) => {
       if (status === "AwaitingPayment" || refund === "Pending") return `/orders/${id}`;
       return status === "Ordered" || status === "Receipted" || canceled.has(id) ? `/drinks/${id}` : undefined;
@@ -63,7 +63,7 @@ export function useOrders(phone: string): LiveOrders {
   });
   const forget = (id: number) => setCanceled(now => new Set([...now].filter(other => other !== id)));
 
-  // A canceled drink is the end of it: then there is nothing more to wait for.
+  // A canceled drink completes the cancellation.
   const [waitsFor] = canceled;
   useEvents(waitsFor === undefined || hasRole("manager") ? undefined : `/drinks/${waitsFor}/events`, ({ events }) => {
     if (waitsFor !== undefined && events.some(({ eventType }) => eventType === "DrinkCanceled")) forget(waitsFor);
@@ -77,7 +77,7 @@ export function useOrders(phone: string): LiveOrders {
   return { ...all, canceled, cancel, forget };
 }
 
-/** The way of a drink; a canceled one ends early. */
+/** The progress steps of a drink. A canceled drink has fewer. */
 export function stepsOf(status: Order["status"]): readonly Step[] {
   const ordered = say("stepOrdered");
   if (status === "OrderCanceled") return stepsCanceled(ordered, say("stepCanceled"));
@@ -113,7 +113,7 @@ export function News({ order, refused }: { order: Order; refused: boolean }) {
   return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
 }
 
-/** What was paid at the counter is given back there. */
+/** Counter payments are refunded at the counter. */
 export const canCancel = ({ status, paymentMethod }: Order) =>
   status === "AwaitingPayment" || (status === "Ordered" && paymentMethod !== "Cash" && paymentMethod !== "Terminal");
 
@@ -126,7 +126,7 @@ export function PayLink({ order: { status, paymentUrl, amt } }: { order: Order }
   );
 }
 
-/** One order as its customer sees it: what it is, how far it has come, and the way out of it. */
+/** A customer's order, with its contents, progress and cancel button. */
 export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
   const { id, productName, qty, amt, status, pickupNumber } = order;
   const refused = isRefused(order, live.canceled);

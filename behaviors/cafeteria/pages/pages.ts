@@ -1,4 +1,4 @@
-// What customers, baristas and the manager of a cafeteria use.
+// The cafeteria's pages for customers, baristas and the manager.
 
 import { hasRole, session } from "../../../web/core/session";
 import type { Page } from "../../../web/pages";

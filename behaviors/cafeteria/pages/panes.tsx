@@ -1,5 +1,5 @@
-// A list, and beside it what was chosen in it. A phone shows one of them.
-// Not a modal dialog: that would put the notices and the renewal of a sign-in out of reach.
+// A list with a detail pane. A phone shows one at a time. Not a modal dialog: that would put the notices and the renewal of a sign-in out
+// of reach.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";

@@ -8,7 +8,7 @@ import { say } from "./owner_texts";
 const CHARACTERS_MAX = 60_000; // of POST /pictures
 const SIDE_PX = 480;
 
-/** The square in the middle, as a JPEG that the node takes. Drawing it anew also drops where the photo was taken. */
+/** Crops to the central square, as a JPEG within the API's limit. Redrawing also removes the photo's location data. */
 async function scaled(file: File): Promise<string> {
   const photo = await createImageBitmap(file);
   const cut = Math.min(photo.width, photo.height);

@@ -64,10 +64,10 @@ function forNode(name: string, value: Value): unknown {
   return name === "pictureId" ? (value ?? 0) : String(value ?? "").trim();
 }
 
-// A picture that stays only takes room, so a failure is not reported as one of the change that the owner asked for.
+// An orphaned picture only wastes space, so a failed delete does not fail the owner's change.
 const deletePicture = (id: number) => request("DELETE", `/pictures/${id}`).catch(() => undefined);
 
-/** Returns what stores the new picture of a body, if it has one, and then sends the body. */
+/** Returns a function that uploads the new picture of a body, if it has one, and then sends the body. */
 function useUpload() {
   // After an unknown outcome, the same form sends the same body again, which is the same intent.
   const stored = useRef(new Map<unknown, number>()).current;
@@ -84,7 +84,7 @@ function useUpload() {
 }
 
 interface Props {
-  /** None: a new one. */
+  /** Undefined for a new product. */
   readonly product: Product | undefined;
   readonly menu: readonly Product[];
   readonly onClose: () => void;
@@ -108,7 +108,7 @@ export function ProductForm({ product, menu, onClose }: Props) {
     } else if (edits.length > 0) {
       const now = await read<Product>(path);
       withEdits(fieldsOf(now, menu), edits);
-      // Last in its new category, which so keeps its place.
+      // Goes last in its new category, so the category keeps its position.
       const placed = "category" in body ? { ...body, position } : body;
       const saved = await upload(placed, all =>
         request<Product>("PATCH", path, { body: all, ifMatch: versionOf(now) }),

@@ -1,4 +1,4 @@
-// The menu as its owner keeps it. A category is no row of its own: it stands where its first product does.
+// The owner's menu editor. Categories are not stored: each is positioned by its first product.
 
 import { useState } from "preact/hooks";
 import { grouped } from "../../../web/core/grouped";

@@ -1,4 +1,4 @@
-// Who takes payments online. Staff may not read the settings, but the API's description lists only the webhook that is in use.
+// Detects the online payment provider. Staff may not read the settings, but the API's description lists only the webhook that is in use.
 
 import { useLoaded } from "../../../web/core/live";
 

@@ -108,7 +108,7 @@ function OfDay({ day }: { day: string }) {
 }
 
 export default inShop(() => {
-  // After the day was closed, receipts have a day that the clock has not reached.
+  // After the day was closed, receipts have a future date.
   const [newest, again] = useLoaded("/receipts?sort=created,desc&size=1", { after: anyEventOf("order") });
   const dayOf = (answer: unknown) =>
     rowsOf<Row>(answer)[0]?.day ?? businessDay(new Date(), timeZone(), setUp.value?.dayEndsAt);

@@ -1,4 +1,4 @@
-// What a month or any range of days brought, live: a bar for each day or month, and the totals and best products of all or of one bar.
+// Live sales of a month or date range: a bar for each day or month, and the totals and best products of all or of one bar.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { number } from "../../../web/core/format";

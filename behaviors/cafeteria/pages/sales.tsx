@@ -1,4 +1,4 @@
-// What one customer has bought: a bar for each month, and the ledger that adds up to them. Customers see their own, a manager anybody's.
+// One customer's purchases: a bar for each month, and the ledger that adds up to them. Customers see their own, a manager anybody's.
 
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useMemo, useState } from "preact/hooks";

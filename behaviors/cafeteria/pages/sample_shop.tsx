@@ -59,7 +59,7 @@ function phoneFields(): readonly Field[] {
   return [{ ...phoneField(me("phoneNumber")), hint: say("phoneHint") }];
 }
 
-// Where the chosen drink sells out, no other takes its place: nobody orders what she has not chosen.
+// If the selected drink sells out, no other is selected automatically, so that a customer cannot order one by accident.
 function Counter({ menu, live }: { menu: readonly Product[]; live: LiveOrders }) {
   const offered = menu.filter(({ soldOut }) => !soldOut);
   const [productName, choose] = useState(offered[0]?.productName);
@@ -96,7 +96,7 @@ function Counter({ menu, live }: { menu: readonly Product[]; live: LiveOrders })
 
 const isUnpaid = ({ status }: Order) => status === "AwaitingPayment";
 
-// Above the counter: a customer who has closed the provider's page sees her order before she places it again.
+// Shown above the order form, so that a customer who closed the provider's page sees the unpaid order before ordering again.
 function Unpaid({ live }: { live: LiveOrders }) {
   const unpaid = live.rows.filter(isUnpaid);
   if (unpaid.length === 0) return null;

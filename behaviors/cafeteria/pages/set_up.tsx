@@ -52,7 +52,7 @@ function fieldsOf(shop: SetUp | undefined, code: string): readonly Field[] {
   ];
 }
 
-// A POST replaces all, so what was not edited here is sent as the node has it now.
+// A POST replaces all settings, so unedited fields are sent with their current values.
 async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
   const code = String(typed.currency ?? "");
   if (typed.name && !code) throw new Problem(422, say("needsCurrency"), "currency");

@@ -32,7 +32,7 @@ function Ordering({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =
   const sheet = useRef<HTMLDialogElement>(null);
   useEffect(() => (isOpen ? sheet.current?.showModal() : sheet.current?.close()), [isOpen]);
 
-  // The draft keeps the prices that the guest has seen, until she accepts the corrections or goes on choosing.
+  // The draft keeps the prices that the guest has seen, until she accepts the corrections or changes the basket.
   const { basket, corrections } = corrected(draft.basket, menu);
   const onChange = (next: Basket) => change({ basket: next });
   const add = (product: Product) => {

@@ -1,4 +1,4 @@
-// Orders as the staff place and change them.
+// Staff requests that place and change orders.
 
 import { Problem, request } from "../../../web/core/node";
 import { language } from "../../../web/core/preferences";
@@ -13,10 +13,10 @@ export type Order = Present<components["schemas"]["order"]> & Numbered;
 
 const WAIT_S = 5; // for the receipt, or the provider's page
 
-/** The shop is closed. Staff may sell all the same. */
+/** The shop is closed. Staff may sell anyway. */
 export class OutsideHours extends Error {}
 
-/** Places an order, or takes one of its actions. The node words these refusals for people, in their language. */
+/** Places an order, or runs one of its actions. The node localizes these rejections for end users. */
 export async function send(path: string, body: object, ifMatch?: string): Promise<Order> {
   const asked = request<Order>("POST", path, { body: { ...body, language: language.value }, waitS: WAIT_S, ifMatch });
   try {
@@ -27,7 +27,7 @@ export async function send(path: string, body: object, ifMatch?: string): Promis
   }
 }
 
-/** What to do about money that goes back the way that the order was paid; below 0, about money that is still to be paid. */
+/** The instruction for refunding `back` by the order's payment method. If it is negative, the instruction for collecting it. */
 export function settlement({ status, paymentMethod }: Order, back: number): string {
   if (status === "AwaitingPayment") return say("nothingPaid");
   if (back === 0) return say("noDifference");

@@ -1,5 +1,5 @@
-// The cafeteria as a whole, on the board (board.hpp). What must hold then is said once, in `all_is_well`.
-// A failing case prints its seed; CREMA_SEED runs one.
+// The cafeteria as a whole, on the board (board.hpp). The invariants are in `all_is_well`. A failing case prints its seed; CREMA_SEED runs
+// one.
 #include <catch2/catch.hpp>
 #include <cstdint>
 #include <map>
@@ -28,7 +28,7 @@ const std::string phone = "01033132570";
 
 value coffee(std::int64_t amt = 1000, const std::string& who = phone) { return value::of(place_order{who, "coffee", 2, amt}); }
 
-/// What holds at any moment: what is shown belongs to an order that stands, and the ledger adds up.
+/// Invariants that always hold: views show only recorded orders, and the ledger adds up.
 void nothing_false_is_shown(const board& b) {
   const auto stands = [&](std::int64_t order_id) { return b.state<order>(in_order, std::to_string(order_id)) != nullptr; };
   for (const auto& row : b.view<mypage>(mypages)) CHECK(stands(row.order_id));
@@ -42,7 +42,7 @@ void nothing_false_is_shown(const board& b) {
   }
 }
 
-/// What holds whenever every message has been delivered.
+/// Invariants that hold once all messages are delivered.
 void all_is_well(const board& b, std::uint64_t orders_tried) {
   CHECK(b.dead_letters.empty());
   nothing_false_is_shown(b);
@@ -291,7 +291,7 @@ TEST_CASE("cafeteria: whatever is ordered, canceled, made, stopped and lost, in 
 }
 
 TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
-  // The sale is the exception: it sees many orders, remembers none, and relies on the runtime's exactly-once.
+  // The sale is the exception: it keeps no list of orders, and relies on exactly-once delivery.
   board b(crema::cafeteria::cafeteria());
   chance random(7);
   REQUIRE_FALSE(b.tell(in_order, 1, coffee()));

@@ -1,4 +1,4 @@
-// What a shop needs beside the original: a menu, its own days, and a report.
+// Features beyond the original project: a menu, its own days, and a report.
 #include <catch2/catch.hpp>
 
 #include <crema/testing/given_when_then.hpp>

@@ -1,4 +1,4 @@
-// The cafeteria: order, payment, drink and sale tell the same story; a ledger's last row is its sale; nothing counts twice.
+// The cafeteria workload. Order, payment, drink and sale agree, a ledger's last row matches its sale, and nothing is counted twice.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
 #include "behaviors/cafeteria/customercenter.hpp"
@@ -28,7 +28,7 @@ wish next(chance& random, const knowledge& known) {
     case 4: return {method::patch, "/drinks/" + order_id, {{"status", "HandedOver"}}};
     default: break;
   }
-  // The product's name is as unlike any other as the request is, so that a second order would show.
+  // Each request has a unique product name, so that a duplicate order is detectable.
   return {method::post,
           "/orders",
           {{"phoneNumber", "010" + std::to_string(random.below(3))},
@@ -51,7 +51,7 @@ mypage_status shown_of(const order& o, const drink& d) {
   return d.status == drink_status::receipted ? mypage_status::receipted : mypage_status::made;
 }
 
-// Returns what stands, by phone number and month.
+// Returns the totals of live orders, by phone number and month.
 std::map<std::string, std::int64_t> check_orders(const final_state& end, findings& found) {
   const auto orders = orders_once_paid(end);
   const auto payments = end.rows<payment>("payment");

@@ -62,7 +62,7 @@ def test_cafeteria_customer_closes_the_tab_and_pays_later(paying_node, sandbox, 
     link.tap()
     sandbox.faults(lateMs=600_000)
     press(page, "Pay late")
-    expect(card(page)).to_contain_text("We have no payment yet")  # she is back, and that proves nothing
+    expect(card(page)).to_contain_text("We have no payment yet")  # returning from the provider does not prove payment
     sandbox.settle()
     expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
     expect(link).to_have_count(0)

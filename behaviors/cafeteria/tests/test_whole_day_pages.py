@@ -143,7 +143,7 @@ class Cafe:
                 guests.choose(phone, *line)
             guests.basket_button(phone).tap()
 
-        # The three orders are held back in the browsers, and let go together.
+        # The three orders are held back in the browsers, and released together.
         held = []
         for page in [*self.phones, self.counter]:
             page.route("**/orders", lambda route: held.append(route), times=1)

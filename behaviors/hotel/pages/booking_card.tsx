@@ -1,4 +1,4 @@
-// One booking as guest and host see it: which room, when, and how booking and payment stand.
+// A booking card for guest and host: room, dates, and the status of booking and payment.
 
 import type { ComponentChildren } from "preact";
 import { dayInShop, money } from "../../../web/core/format";
@@ -15,10 +15,10 @@ export type Booking = components["schemas"]["mypage"] & Numbered;
 
 export const isCanceled = ({ bookStatus }: Booking): boolean => bookStatus === "BookCanceled";
 
-/** From then on, it is the host's to cancel. */
+/** Once a stay has begun, only the host can cancel it. */
 export const hasBegun = ({ startDate }: Booking): boolean => startDate <= dayInShop();
 
-/** Where a booking is whose payment has not followed it yet. */
+/** The booking's path while its payment has not caught up. */
 export const underWay = (booking: Booking): string | undefined =>
   isCanceled(booking) && booking.payStatus !== "PayCanceled" ? `/books/${booking.id}` : undefined;
 

@@ -1,5 +1,5 @@
-// Months of days to choose a stay from, by mouse or keyboard: arrows go by days and weeks, Home and End within a week, Page Up and Page Down
-// by months. Days that somebody else has booked can be looked at, but not chosen.
+// A date range picker for mouse and keyboard: arrows move by days and weeks, Home and End within a week, Page Up and Page Down by months.
+// Booked days can be focused, but not selected.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { dayInShop } from "../../../web/core/format";
@@ -41,7 +41,7 @@ const moves: Readonly<Record<string, (day: Day) => Day>> = {
   PageDown: day => inMonth(day, addMonths(monthOf(day), 1)),
 };
 
-/** "past", "taken" or "free", and where it stands in what was chosen. */
+/** "past", "taken" or "free", and the day's position in the selection. */
 function stateOf(day: Day, { taken, choice }: Props): { kind: "past" | "taken" | "free"; part: string } {
   const { startDate = "", endDate = startDate } = choice;
   const kind = day < dayInShop() ? "past" : isTaken(taken, day) ? "taken" : "free";
@@ -104,7 +104,7 @@ function Month({ month, focused, ...props }: Props & { month: string; focused: D
   );
 }
 
-/** How many months have room beside each other. */
+/** How many months fit side by side. */
 function useMonthCount(): number {
   const wide = matchMedia("(width >= 80rem)");
   const [count, setCount] = useState(wide.matches ? 2 : 1);

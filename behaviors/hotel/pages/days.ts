@@ -48,21 +48,21 @@ export function weeksOf(month: string, weekStart: number): readonly (readonly (D
   return weeks;
 }
 
-/** A stay with a night in common. On the day that one leaves, another may come. */
+/** Finds a stay that shares a night. One stay may begin on the day that another ends. */
 export const overlapping = (stays: readonly Stay[], wanted: Stay): Stay | undefined =>
   stays.find(stay => stay.startDate < wanted.endDate && wanted.startDate < stay.endDate);
 
 export const isTaken = (stays: readonly Stay[], day: Day): boolean =>
   overlapping(stays, { startDate: day, endDate: addDays(day, 1) }) !== undefined;
 
-/** What was chosen so far: nothing, the day of arrival, or both. `met`: the stay in whose way the last choice was. */
+/** The selection so far: nothing, the arrival, or both dates. `met` is the stay that blocked the last selection. */
 export interface Choice {
   readonly startDate?: Day;
   readonly endDate?: Day;
   readonly met?: Stay;
 }
 
-/** What is chosen after one more day: first the arrival, then the departure. */
+/** Adds a day to the selection: first the arrival, then the departure. */
 export function choose({ startDate, endDate }: Choice, day: Day, taken: readonly Stay[]): Choice {
   if (startDate && !endDate && day > startDate) {
     const met = overlapping(taken, { startDate, endDate: day });

@@ -1,4 +1,4 @@
-// What a host offers, and who has booked it.
+// A host's rooms and their bookings.
 
 import { request } from "../../../web/core/node";
 import { href } from "../../../web/core/router";
@@ -96,7 +96,7 @@ export default function Host() {
       <Me field="hostId" label={say("hostNumber")} kind="number" hint={say("hostHint")}>
         {host => (
           <>
-            {/* Above the bookings, which grow by themselves: what can be pressed stays where it is. */}
+            {/* Above the growing list of bookings, so that the buttons do not move. */}
             <RoomsOf host={host} />
             <BookingsOf host={host} />
           </>

@@ -1,4 +1,4 @@
-// What guests and hosts were told, as it is told.
+// A live list of the notifications to guests and hosts.
 
 import { useState } from "preact/hooks";
 import type { Numbered } from "../../../web/core/rows";

@@ -1,4 +1,4 @@
-// What guests, hosts and the manager of a hotel use.
+// The hotel's pages for guests, hosts and the manager.
 
 import type { Page } from "../../../web/pages";
 import { say } from "./texts";

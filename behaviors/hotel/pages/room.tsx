@@ -1,4 +1,4 @@
-// One room: when it is free, and booking it. A stay that meets another one is refused here, by what was read; the node has the last word.
+// A room's availability and booking form. The page rejects overlaps with the stays that it has loaded; the node decides finally.
 
 import { useState } from "preact/hooks";
 import { money } from "../../../web/core/format";
@@ -19,11 +19,11 @@ import { say } from "./texts";
 type Book = Stay & Numbered & { readonly status: string };
 type RoomCalendar = components["schemas"]["calendar"] & Numbered;
 
-const READ_AT_MOST = 500; // the last ones to leave
+const READ_AT_MOST = 500; // the latest departures
 
 /**
- * When a room is taken. Who may read all bookings sees them; a guest reads the room's calendar, which knows no names. It has only the stays
- * that were booked while the hotel refuses overlapping ones (hotel.rejectOverlaps). `isKnown` false: the reader may not know.
+ * A room's booked stays. They come from the bookings if the user may read them all, otherwise from the room's anonymous calendar. The
+ * calendar has only stays booked while hotel.rejectOverlaps was on. `isKnown` is false if the user may read neither.
  */
 function useTaken(room: number) {
   const readsBooks = hasRole("manager");
@@ -44,13 +44,13 @@ type Room = components["schemas"]["room"];
 
 export const nameOf = (room: Room, id: number): string => room.name || say("room", { id });
 
-/** Its price, and its number where its name does not tell it. */
+/** The room's price, and its number unless the name includes it. */
 export function termsOf({ name, price }: Room, id: number): string {
   const aNight = say("priceANight", { price: money(price) });
   return name ? `${say("room", { id })} · ${aNight}` : aNight;
 }
 
-/** What to do next, or why the last choice was none. */
+/** The next instruction, or why the last selection was rejected. */
 function adviceOn({ startDate, endDate, met }: Choice): string {
   if (met) return say("isTakenThen", { when: fromTo(met) });
   if (!startDate) return say("chooseArrival");
@@ -117,7 +117,7 @@ function Booking({ id, room, choice, onBooked }: BookingProps) {
 function Offer({ id, room }: { id: number; room: Room }) {
   const taken = useTaken(id);
   const [chosen, setChosen] = useState<Choice>({});
-  // Somebody else may have been faster, while this reader was still choosing.
+  // Another guest may have booked these days during the selection.
   const { startDate, endDate } = chosen;
   const met = startDate && endDate ? overlapping(taken.stays, { startDate, endDate }) : undefined;
   const choice = met ? { met } : chosen;

@@ -13,7 +13,7 @@ import { say } from "./texts";
 
 const skies = ["#9cc4d8", "#e3b07e", "#7f8fb5", "#a9c59a"];
 
-/** A room, drawn: its window looks out on one of a few skies. It says nothing that does not stand beside it in words. */
+/** A decorative drawing of a room, with one of a few skies in its window. */
 function Picture({ id }: { id: number }) {
   const sky = skies[id % skies.length];
   return (

@@ -1,4 +1,4 @@
-// What a guest has booked, and canceling it.
+// A guest's bookings, which can be canceled here.
 
 import { href } from "../../../web/core/router";
 import { hasRole } from "../../../web/core/session";

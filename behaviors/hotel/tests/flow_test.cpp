@@ -45,7 +45,7 @@ value some_stay(chance& random) {
 
 std::string called(const std::string& role, const std::optional<std::int64_t>& id) { return id ? role + " " + std::to_string(*id) : role; }
 
-/// What holds at any moment.
+/// Invariants that always hold.
 void nothing_false_is_shown(const board& b, bool reject_overlaps) {
   for (const auto& [id, row] : b.collection<book>(in_book)) {
     const auto* p = b.state<payment>(in_pay, id);
@@ -66,7 +66,7 @@ void nothing_false_is_shown(const board& b, bool reject_overlaps) {
 /// Arrival, departure and booking of each stay.
 using stay_list = std::vector<std::tuple<calendar_date, calendar_date, std::int64_t>>;
 
-/// The calendars as the standing bookings make them.
+/// The calendars computed from the uncanceled bookings.
 std::map<std::string, stay_list> calendars_by_the_books(const board& b) {
   std::map<std::string, stay_list> stays;
   for (const auto& [id, s] : b.collection<book>(in_book))
@@ -76,7 +76,7 @@ std::map<std::string, stay_list> calendars_by_the_books(const board& b) {
   return stays;
 }
 
-/// What holds whenever every message has been delivered.
+/// Invariants that hold once all messages are delivered.
 void all_is_well(const board& b, std::uint64_t tried, const std::string& prefix, bool reject_overlaps) {
   nothing_false_is_shown(b, reject_overlaps);
   std::size_t cancels = 0;

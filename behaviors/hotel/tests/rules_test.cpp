@@ -1,4 +1,4 @@
-// The hotel's rules, one aggregate at a time, and who tells whom what.
+// The hotel's rules, one aggregate at a time, and its policies.
 #include "behaviors/hotel/hotel.hpp"
 
 #include <catch2/catch.hpp>
@@ -439,7 +439,7 @@ TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is
     REQUIRE(booking < 10000);
   }
   CHECK(past.state.stays.size() == stays_max);
-  past.when(stay_of(1, day(0), day(1))).then_nothing();                                     // what is in it already is no news
+  past.when(stay_of(1, day(0), day(1))).then_nothing();                                     // a duplicate changes nothing
   CHECK(past.at({4102444800000}).when(stay_of(booking + 1, {21000102}, {21000103})).ok());  // all others are over
   for (const std::int64_t n : {1, 2}) past.take(only<stay_released>(past.when(release_stay{1, n})));
   CHECK(past.when(stay_of(booking + 1, day(0), day(1))).ok());

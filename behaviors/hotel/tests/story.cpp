@@ -1,4 +1,4 @@
-// The hotel: each booking has its payment, and guest and host hear of each step once; calendars hold the stays that stand.
+// The hotel workload. Each booking has its payment, guest and host are notified of each step once, and calendars hold the uncanceled stays.
 #include "behaviors/hotel/hotel.hpp"
 
 #include <map>
@@ -59,7 +59,7 @@ void check_booking(std::uint64_t id, const book& s, const final_state& end, find
   found.expect(page.book == s.status && page.pay == p.status, "mypage ", id, " does not show its booking");
 }
 
-// Guest and host have heard of each step of each booking once, and in order.
+// Guest and host were notified of each step of each booking once, and in order.
 void check_alarms(const final_state& end, const std::map<std::uint64_t, book>& books, findings& found) {
   using enum booking_step;
   std::map<std::string, std::vector<booking_step>> due, told;  // by the alarm's key

@@ -206,7 +206,7 @@ def test_guest_and_host_are_each_told_of_booking_and_payment(node, number):
     [identity] = [i for i, r in find(node, "notifications", "findByBookId", bookId=booking).items() if (r["to"], r["text"]) == said[0]]
     assert (lambda r: (r["to"], r["text"]))(resource(node.get(f"/notifications/{identity}"), "notification")) == said[0]
     wait_until(lambda: all(f"To. {to} {text}" in node.tail(10**6) for to, text in said), what="lines in the log")
-    # A node that hands over meanwhile may tell somebody again, under the same id.
+    # After a leadership transfer, a notification may be resent under the same id.
     names = {re.search(r'notificationId\W+([\w-]+)', line)[1] for line in node.tail(10**6).splitlines() if f"To. guest {number} " in line}
     assert len(names) == 2
 

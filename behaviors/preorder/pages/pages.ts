@@ -1,4 +1,4 @@
-// What customers use who reserve a phone before it is sold.
+// The pages for customers who pre-order a phone.
 
 import type { Page } from "../../../web/pages";
 import { say } from "./texts";

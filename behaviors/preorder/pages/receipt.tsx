@@ -1,4 +1,4 @@
-// What was paid for one reservation, and when the phone comes. The receipt follows the payment, so it may still be on its way.
+// A reservation's payment and delivery date. The receipt is issued after the payment, so it may not exist yet.
 
 import { day, exactTime, money, parseTime } from "../../../web/core/format";
 import { useLoaded } from "../../../web/core/live";

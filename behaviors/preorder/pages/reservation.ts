@@ -11,7 +11,7 @@ export type Reservation = components["schemas"]["myReservation"] & Numbered;
 export const isCancelled = ({ reservationStatus }: Reservation): boolean =>
   reservationStatus === "reservation_cancelled";
 
-/** Where a reservation is whose payment and receipt have not followed it yet. */
+/** The reservation's path while its payment and receipt have not caught up. */
 export function underWay(reservation: Reservation): string | undefined {
   const { id, paymentStatus, receiptStatus } = reservation;
   const isOpen = isCancelled(reservation)

@@ -1,4 +1,4 @@
-// All that a person has reserved; cancelled ones, too.
+// A user's reservations, including cancelled ones.
 
 import { day, money, parseTime } from "../../../web/core/format";
 import { request } from "../../../web/core/node";

@@ -1,4 +1,4 @@
-// Choosing a phone, and reserving it. There is a reservation only together with its payment.
+// The page for choosing and reserving a phone. A reservation exists only with its payment.
 
 import type { RefObject } from "preact";
 import { useId, useRef } from "preact/hooks";
@@ -12,7 +12,7 @@ import { Me } from "../../../web/parts/me";
 import { say } from "./texts";
 import "./preorder.css";
 
-// A card number, whole, is nowhere but in the request that pays.
+// The full card number appears only in the payment request.
 const DIGITS_MIN = 12;
 const DIGITS_MAX = 19;
 const SHOWN = 4; // at either end
@@ -25,7 +25,7 @@ export const isCardNumber = (digits: string): boolean =>
 /** As the node keeps it: "1234-****-****-1234". */
 export const masked = (digits: string): string => `${digits.slice(0, SHOWN)}-****-****-${digits.slice(-SHOWN)}`;
 
-/** Once the reader goes on, only the ends of the number are seen; to correct it, it is typed again. */
+/** The number is masked when the input loses focus. To correct it, the user retypes it. */
 function CardInput({ digits }: { digits: RefObject<string> }) {
   const id = useId();
   const type = (event: Event) => {
@@ -64,7 +64,7 @@ function CardInput({ digits }: { digits: RefObject<string> }) {
 }
 
 interface Phone {
-  /** As the API has it: `productId`. */
+  /** The API's `productId`. */
   readonly id: number;
   readonly name: string;
   readonly storage: string;
@@ -72,14 +72,14 @@ interface Phone {
   readonly colour: string;
 }
 
-/** The shop's list, as in phones.hpp: a customer pays the price that stands there. */
+/** Must match phones.hpp, which determines the price charged. */
 const phones: readonly Phone[] = [
   { id: 1, name: "Crema One", storage: "128 GB", price: 790_000, colour: "#8a6a50" },
   { id: 2, name: "Crema One Plus", storage: "256 GB", price: 1_090_000, colour: "#5b3420" },
   { id: 3, name: "Crema Fold", storage: "512 GB", price: 1_890_000, colour: "#40505c" },
 ];
 
-/** A phone, drawn. It says nothing that does not stand beside it in words. */
+/** A decorative drawing of a phone. */
 function Picture({ colour }: { colour: string }) {
   return (
     <svg class="phone" viewBox="0 0 60 90" aria-hidden="true">

@@ -28,7 +28,7 @@ value phone(std::int64_t user = 1) {
   return value::of(reserve{user, "Seoul", 3, "phone", 1000 + user, "1234-****-****-1234", wanted_status{}});
 }
 
-/// What holds at any moment: a reservation is paid, and nothing is shown that is not so.
+/// Invariants that always hold: every reservation is paid, and views show nothing false.
 void nothing_false_is_shown(const board& b) {
   for (const auto& [id, r] : b.collection<reservation>(in_reservation)) CHECK(b.state<payment>(in_payment, id) != nullptr);
   for (const auto& row : b.view<my_reservation>(my_reservations)) {
@@ -40,7 +40,7 @@ void nothing_false_is_shown(const board& b) {
   }
 }
 
-/// What holds whenever every message has been delivered. `reserved`: every reservation that was taken up, paid or not.
+/// Invariants that hold once all messages are delivered. `reserved` has every accepted reservation, paid or not.
 void all_is_well(const board& b, std::uint64_t tried, const std::set<std::uint64_t>& reserved) {
   nothing_false_is_shown(b);
   struct history {

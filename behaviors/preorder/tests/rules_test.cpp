@@ -1,4 +1,4 @@
-// The rules of the pre-reservation, one aggregate at a time, and who tells whom what.
+// The rules of the pre-reservation, one aggregate at a time, and its policies.
 #include "behaviors/preorder/preorder.hpp"
 
 #include <catch2/catch.hpp>

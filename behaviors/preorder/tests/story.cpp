@@ -1,4 +1,4 @@
-// The pre-reservations: each that stands is paid and has its receipt, each that was cancelled has neither, and all are shown.
+// The pre-reservation workload. Each live reservation has its payment and receipt, a cancelled one has neither, and the view shows all.
 #include "behaviors/preorder/preorder.hpp"
 
 #include "behaviors/preorder/my_reservation.hpp"

@@ -375,7 +375,7 @@ def test_events_of_the_whole_flow(make_node):
         "reservation_cancelled", "payment_cancelled", "receipt_cancelled"]
     assert not any(name in e for e in events for name in ("voided", "unpaid", "cancelled"))
     history = fresh.get(f"/payments/{reservation}/events", headers={"Accept": "application/x-ndjson"})
-    assert history.status_code == 200  # a cancelled payment is gone; its history can be read
+    assert history.status_code == 200  # a cancelled payment is archived; its events stay readable
     assert [json.loads(line)["eventType"] for line in history.text.splitlines()] == ["PaymentCreated", "PaymentCancelled"]
 
 

@@ -1,4 +1,4 @@
-// A customer's own rows. Everything that comes of a mission carries the mission's number, and the customer's.
+// A customer's own rows. Everything derived from a mission carries the mission's number, and the customer's.
 
 import type { ComponentChildren } from "preact";
 import type { NodeEvent } from "../../../web/core/events";

@@ -1,4 +1,4 @@
-// One reward becomes one gift. The node does both or neither, so whoever is refused still has the reward, and is told why.
+// Exchanges a reward for a gift. The exchange is atomic, so after a rejection the customer keeps the reward and sees the reason.
 
 import { useState } from "preact/hooks";
 import { asProblem, request } from "../../../web/core/node";

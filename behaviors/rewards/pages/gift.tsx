@@ -1,4 +1,4 @@
-// A gift, drawn: closed as long as it is not one's own. It says nothing that does not stand beside it in words.
+// A decorative drawing of a gift. It stays closed until the customer owns it.
 
 import "./rewards.css";
 

@@ -1,4 +1,4 @@
-// What a customer has achieved, and the button for one more. It works also while no reward can be given.
+// A customer's missions, and a button to add one. It works even while rewards are unavailable.
 
 import { create, type Numbered } from "../../../web/core/rows";
 import { Act } from "../../../web/parts/act";

@@ -1,4 +1,4 @@
-// All that came of a customer's missions, step by step.
+// The progress of a customer's missions, step by step.
 
 import { href } from "../../../web/core/router";
 import type { Numbered } from "../../../web/core/rows";

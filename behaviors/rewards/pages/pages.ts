@@ -1,4 +1,4 @@
-// What customers use who earn rewards.
+// The rewards system's pages for customers.
 
 import type { Page } from "../../../web/pages";
 import { say } from "./texts";

@@ -1,4 +1,4 @@
-// The rewards of a customer, and what became of them.
+// A customer's rewards and their status.
 
 import { href } from "../../../web/core/router";
 import type { Numbered } from "../../../web/core/rows";

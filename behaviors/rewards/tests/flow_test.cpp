@@ -25,7 +25,7 @@ std::int64_t customer_of(std::uint64_t mission) { return static_cast<std::int64_
 
 value achieved_by(std::int64_t customer) { return value::of(achieve_mission{customer, mission_status::achieved}); }
 
-/// What holds at any moment: an exchanged wallet has its gift, and nothing is shown that is not so.
+/// Invariants that always hold: an exchanged wallet has its gift, and views show nothing false.
 void nothing_false_is_shown(const board& b) {
   for (const auto& [key, w] : b.collection<wallet>(in_wallet))
     if (w->status == wallet_status::exchanged) CHECK(b.state<gift>(in_gift, key) != nullptr);
@@ -37,7 +37,7 @@ void nothing_false_is_shown(const board& b) {
   }
 }
 
-/// What holds whenever every message has been delivered.
+/// Invariants that hold once all messages are delivered.
 void all_is_well(const board& b, std::uint64_t tried) {
   nothing_false_is_shown(b);
   CHECK(b.view<mypage>(mypages).size() == b.collection<mission>(in_mission).size());

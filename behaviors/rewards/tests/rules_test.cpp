@@ -1,4 +1,4 @@
-// The rules of the rewards, one aggregate at a time, and who tells whom what.
+// The rules of the rewards, one aggregate at a time, and their policies.
 #include "behaviors/rewards/rewards.hpp"
 
 #include <catch2/catch.hpp>

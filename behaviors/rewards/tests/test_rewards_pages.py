@@ -90,7 +90,7 @@ def test_a_gift_that_is_overloaded_or_slow_is_told_apart(make_node, visit, custo
     exchange(page)
     expect(page.get_by_role("alert")).to_contain_text(told)
     assert node.delete("/actuator/faults", headers=node.as_manager).ok
-    nothing_in_mailboxes(node)  # what was slow is still being handled
+    nothing_in_mailboxes(node)  # the slowed messages are still being handled
     exchange(page)
     expect(page.get_by_text("The gift is yours")).to_be_visible()
 

@@ -12,7 +12,7 @@ use raft::eraftpb::{Message, MessageType};
 use abi::{AbiEntry, AbiMessage, AbiSnapshot, Members, Options, Read, Slice, Status, Work};
 use replica::{Found, Heard, Replica};
 
-/// A replica, and what its caller was last shown.
+/// A replica, and the data last returned to its caller.
 pub struct Handle {
     replica: Replica,
     shown: Shown,

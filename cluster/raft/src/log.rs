@@ -1,7 +1,7 @@
-//! What raft-rs asks of a log, answered from memory: the latest entries, and the terms of all.
+//! The log storage for raft-rs, in memory: the latest entries, and the terms of all entries.
 //!
-//! Whatever was not handed out as committed yet is here, so raft-rs never waits for a disk. Of the rest, only the latest `recent_bytes_max` are.
-//! A follower that lags behind them makes a wish, which the owner of the replica grants from the log on its disk, or with a snapshot.
+//! Holds every entry not yet returned as committed, so raft-rs never waits for a disk, and up to `recent_bytes_max` of the others. For a
+//! follower that lags further, the replica's owner is asked to supply entries from disk, or a snapshot.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -87,7 +87,7 @@ impl Log {
         }
     }
 
-    /// Entries up to `committed` were handed out, and are needed only by who lags.
+    /// Entries up to `committed` were handed out, and are needed only by lagging followers.
     pub fn trim(&mut self, committed: u64) {
         while self.recent_bytes > self.recent_bytes_max && self.recent.front().is_some_and(|e| e.index <= committed) {
             self.recent_bytes -= self.recent.pop_front().map_or(0, |e| e.data.len());
@@ -103,7 +103,7 @@ impl Log {
         self.recent.front().map_or(self.last + 1, |e| e.index)
     }
 
-    /// No entries: those that were wanted are nowhere any more.
+    /// An empty list means that the requested entries no longer exist.
     pub fn supply(&mut self, entries: Vec<Entry>) {
         if entries.is_empty() {
             self.start = self.first_recent() - 1;
@@ -170,8 +170,8 @@ impl Storage for Log {
         Ok(self.last)
     }
 
-    /// Each is sent once: who makes it has it ready for one receiver. That one takes no state in which it is nobody, though its members may be
-    /// older than the change that lets it in.
+    /// Each snapshot is sent once, since it is prepared for one receiver. A receiver rejects a snapshot that does not list it, but the
+    /// snapshot's membership may predate the change that added it.
     fn snapshot(&self, least: u64, to: u64) -> Result<Snapshot> {
         let least = least.max(self.start).max(1);
         match self.snapshot.take() {

@@ -1,4 +1,4 @@
-//! One replica of a log: raft-rs's RawNode over log.rs, with everything that is left to chance taken from a seed.
+//! One replica of a log: raft-rs's RawNode over log.rs, with all randomness taken from a seed.
 
 use prost::Message as _;
 use raft::eraftpb::{
@@ -30,7 +30,7 @@ pub struct Found {
     pub reads: Vec<(u64, u64)>,
 }
 
-/// How many time-outs more somebody waits who would rather not lead.
+/// The extra timeouts that a replica waits if it prefers not to lead.
 const WAITS_LONGER: usize = 3;
 
 /// The term that a cluster begins with. Nobody leads in it.
@@ -43,7 +43,7 @@ pub struct Replica {
     time_out: usize,
     time_out_of: (u64, StateRole),
     gives_way: bool,
-    /// So long it votes for nobody. It has just been started again, and may have forgotten a leader who relies on its word (leader_lease).
+    /// Ticks during which it grants no vote. After a restart, it may have forgotten a leader whose lease relies on it (leader_lease).
     silent_ticks: usize,
     /// While raft-rs has the newest members of the log: those that are known to be committed.
     committed_members: Option<ProgressTracker>,
@@ -61,7 +61,7 @@ fn read_of(name: &[u8]) -> Option<u64> {
     Some(u64::from_le_bytes(name.get(8..)?.try_into().ok()?))
 }
 
-/// Not where the leader itself has asked somebody to take its place.
+/// False for an election that a leadership transfer started.
 fn asks_for_vote(m: &Message) -> bool {
     matches!(m.get_msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote) && m.context != CAMPAIGN_TRANSFER
 }
@@ -115,7 +115,7 @@ impl Replica {
         replica
     }
 
-    /// raft-rs draws a time-out from a generator of its own whenever it begins anew; this puts ours in its place, before it can matter.
+    /// raft-rs draws a timeout from its own generator at each reset. This replaces it with the seeded one before it takes effect.
     fn keep_time_out(&mut self) {
         let now = (self.node.raft.term, self.node.raft.state);
         if now != self.time_out_of {
@@ -155,8 +155,8 @@ impl Replica {
         }
     }
 
-    /// Before this replica stands for election. raft-rs changes the members once it knows that the change is committed, and who lost its power
-    /// does not know that any more: it would ask members of the past for their votes, of whom no majority may be left.
+    /// Called before campaigning. raft-rs applies a membership change once it knows that it is committed, and a power failure loses that
+    /// knowledge. The replica would then ask former members for votes, of whom no majority may be left.
     fn use_newest_members(&mut self) {
         if self.is_leader() {
             return;
@@ -169,7 +169,7 @@ impl Replica {
         if self.node.apply_conf_change(&change).is_ok() {
             self.committed_members = Some(committed);
         }
-        // Who leaves may be the only one that has this change, and is needed once more: by the votes of both sets of members.
+        // A leaving member may be the only one with this change. It must then be elected once more, by both sets of members.
         if change.leave_joint() && !self.node.raft.promotable() {
             self.use_committed_members();
         }
@@ -297,7 +297,7 @@ impl Replica {
         if e.get_entry_type() != EntryType::EntryConfChangeV2 {
             return (e, None);
         }
-        // Who was elected by the members that this change makes has them already.
+        // A leader that was elected by the new members has already applied this change.
         let is_made = self.is_leader() && self.committed_members.take().is_some();
         let changed = if is_made {
             Some(self.node.raft.prs().conf().to_conf_state())
@@ -382,13 +382,13 @@ impl Replica {
     }
 
     pub fn transfer(&mut self, to: u64) {
-        // A follower would pass the wish on, and its leader would obey.
+        // A follower would forward the request, and its leader would obey.
         if self.is_leader() {
             self.node.transfer_leader(to);
         }
     }
 
-    /// A follower that waits for what has come is sent it at once.
+    /// Sends the entries at once to a follower that waits for them.
     pub fn supply_entries(&mut self, entries: Vec<Entry>) {
         self.node.mut_store().supply(entries);
         self.send_what_is_there();

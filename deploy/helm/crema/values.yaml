@@ -1,4 +1,4 @@
-# docs/operate/kubernetes.md leads through these. examples/ has values for one node, a cluster, and everything.
+# docs/operate/kubernetes.md explains these values. examples/ has values for one node, a cluster, and all features.
 
 # cafeteria, rewards, hotel, breakfast or preorder
 system: cafeteria
@@ -9,36 +9,37 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# One stands alone. Three go on after the loss of one, five after that of two.
+# 1 is a standalone node. 3 nodes tolerate the loss of one, 5 the loss of two.
 nodes: 1
 
-# More nodes, fewer than `nodes`. They come and go without a restart of the others. Use this instead of `kubectl scale`.
+# Additional nodes; must be fewer than `nodes`. Changing this does not restart the others. Use this instead of `kubectl scale`.
 extraNodes: 0
 
-# Of a cluster; a node that stands alone has one. Each shard has one leader, so choose at least as many as there will ever be nodes.
-# Only a restore changes the number later.
+# The number of shards in a cluster; a standalone node has one. Each shard has one leader, so choose at least as many as there will ever be
+# nodes. Only a restore changes the number later.
 shards: 5
 
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610
 settings: {}
 
-# Settings whose value is a file, and the key of a Secret that is put there:
+# Settings that name a file, each with the Secret key to mount:
 #   security.keysFile: {secret: crema-access, key: tokens.json}
 #   http.managementTokenFile: {secret: crema-access, key: management-token}
 #   http.certificateFile: {secret: crema-door, key: tls.crt}
 #   http.keyFile: {secret: crema-door, key: tls.key}
 secretFiles: {}
 
-# Whom Prometheus and `helm test` believe, where the door has TLS and its authority is not a public one:
+# The CA that Prometheus and `helm test` trust, if the HTTP API uses TLS with a private CA:
 #   {secret: crema-door, key: ca.crt}
 doorAuthority: {}
 
 cluster:
-  # A Secret with authority.pem, and for each node NAME.pem and NAME-key.pem, as `crema certs` makes them. More than one node needs it.
+  # A Secret with authority.pem, and for each node NAME.pem and NAME-key.pem, as `crema certs` creates them. Required for a cluster.
   secret: ""
 
-# Kafka's clients in this Kubernetes cluster read the events at RELEASE:9092, with the door's TLS, keys and network policy (docs/kafka.md).
+# Kafka's clients in this Kubernetes cluster read the events at RELEASE:9092, with the HTTP API's TLS, keys and network policy
+# (docs/kafka.md).
 kafka:
   enabled: false
 
@@ -51,14 +52,14 @@ resources:
   requests: {cpu: 250m, memory: 256Mi}
   limits: {memory: 1Gi}
 
-# preferred: nodes share a machine where there is no other. required: they never do.
+# preferred: nodes share a machine only if necessary. required: they never do.
 spread: preferred
 nodeSelector: {}
 tolerations: []
 
 networkPolicy:
   enabled: true
-  # Who may come to the door, as peers of a NetworkPolicy. Empty: everybody; with security.insecure nobody but `kubectl port-forward`.
+  # NetworkPolicy peers that may reach the HTTP API. Empty allows all; with security.insecure, only `kubectl port-forward`.
   from: []
 
 ingress:
@@ -78,4 +79,4 @@ serviceMonitor:
 autoscaling:
   enabled: false
   nodesMax: 5
-  load: 700m             # mean share of a node's cores (its limit in whole cores, else the machine's) from which on one is added
+  load: 700m             # scale up at this mean share of a node's cores (its limit in whole cores, else the machine's)

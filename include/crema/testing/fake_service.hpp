@@ -1,5 +1,5 @@
-// An external service in a simulation. Write the service as it works on a good day: a state, and a function from request to response. The
-// simulation adds the bad days. It loses and delays requests, responses and webhooks, and stops the service for days.
+// An external service in a simulation. Implement only its normal behavior: a state, and a function from request to response. The simulation
+// adds the faults. It loses and delays requests, responses and webhooks, and stops the service for days.
 //
 //   struct fake_carrier : fake_service {
 //     explicit fake_carrier(outside_world&) { keys = idempotency_keys{24h}; }
@@ -30,7 +30,7 @@ class fake_service {
     std::string header = "Idempotency-Key";
     /// The response to a repetition while the first request is still running.
     http_response while_running{409};
-    /// Sometimes this is stored as the key's response. The request may be carried out all the same, up to two minutes later.
+    /// Sometimes this is stored as the key's response. The request may be executed anyway, up to two minutes later.
     http_response internal_error{500};
   };
 
@@ -38,15 +38,15 @@ class fake_service {
 
   /// Carries out a request, which has the headers of authorized_by(). An exception fails the simulation.
   virtual http_response handle(const http_request& request) = 0;
-  /// Called when one of the quiet days begins: the time for what people do each morning.
+  /// Called at the start of each quiet day. Use it for daily manual tasks.
   virtual void begin_quiet_day() {}
   /// Compares the service's state with the system's at the end of a run, and throws if they disagree, for example by expect().
   virtual void check(const system_data& /*end*/) const {}
 
   // The constructor sets these.
-  service_secrets secrets;               ///< what the nodes are given: each secret that the service declares
-  std::optional<idempotency_keys> keys;  ///< nothing: it carries out every request
-  int quiet_days = 0;                    ///< so many days pass without faults before check(), for a schedule that repairs what was lost
+  service_secrets secrets;               ///< passed to the nodes: each secret that the service declares
+  std::optional<idempotency_keys> keys;  ///< nullopt: requests are not deduplicated
+  int quiet_days = 0;                    ///< fault-free days before check(), so that a schedule can repair losses
 };
 
 }  // namespace crema::testing

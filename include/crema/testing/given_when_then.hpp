@@ -27,7 +27,7 @@ namespace crema::testing {
 inline constexpr timestamp default_time{1614227304716};  // 2021-02-25T04:28:24.716Z
 inline constexpr std::uint64_t default_number = 11;
 
-/// What the n-th call of `given::random_token()` returns in one decision, from 1: the number, with zeros in front.
+/// What the n-th call of `given::random_token()` returns in one decision, from 1: n, padded with zeros.
 std::string random_token(std::uint64_t n = 1);
 
 /// The system's own settings at their declared defaults.
@@ -38,27 +38,27 @@ class [[nodiscard]] decision : public result<outcome> {
  public:
   decision(result<outcome> decided) : result<outcome>(std::move(decided)) {}  // NOLINT(google-explicit-constructor)
 
-  /// It records exactly these events, in this order. `then({})`: none. The checks that may follow are for timers, calls and the answer.
+  /// Expects exactly these events, in this order. `then({})`: none. The checks that may follow are for timers, calls and the answer.
   const decision& then(const any_record& event, call_site where = call_site()) const;
   const decision& then(std::initializer_list<any_record> events, call_site where = call_site()) const;
-  /// One of its timers sends this command after this delay.
+  /// Expects a timer that sends this command after this delay.
   const decision& and_after(std::chrono::milliseconds delay, const any_record& command, call_site where = call_site()) const;
   /// The same for a timer with this name.
   const decision& and_after(std::string_view name, std::chrono::milliseconds delay, const any_record& command,
                             call_site where = call_site()) const;
   const decision& and_cancels_timer(std::string_view name, call_site where = call_site()) const;
-  /// This is its only call to an external service. A `service` that is not empty must be named by then_call_at().
+  /// Expects exactly this call to an external service. A `service` that is not empty must be named by then_call_at().
   const decision& calls(const any_record& call, std::string_view service = {}, call_site where = call_site()) const;
-  /// It makes exactly these calls, in this order. `calls({})`: none.
+  /// Expects exactly these calls, in this order. `calls({})`: none.
   const decision& calls(std::initializer_list<any_record> all, call_site where = call_site()) const;
-  /// An aggregate that asked gets this reply.
+  /// Expects this reply to an ask.
   const decision& and_answers(const any_record& reply, call_site where = call_site()) const;
 
-  /// It succeeds, and records no event, sets or cancels no timer, makes no call and asks nobody.
+  /// Expects success without events, timer changes, calls or asks.
   const decision& then_nothing(call_site where = call_site()) const;
-  /// It is rejected in this way, with a sentence for the caller. A `field` that is not empty must be the field at fault.
+  /// Expects a rejection of this kind, with a message. If `field` is not empty, the rejection must name it.
   void then_rejected(rejection_kind kind, std::string_view field = {}, call_site where = call_site()) const;
-  /// One of its asks has this command, and this undo. Without an undo, the ask must have none.
+  /// Expects an ask with this command and this undo. Without an undo, the ask must have none.
   const decision& then_asks(const any_record& command, const any_record& undo = value(), call_site where = call_site()) const;
 };
 
@@ -70,7 +70,7 @@ namespace detail {
 value only_event(const result<outcome>& decided, call_site where);
 value only_call(const result<outcome>& decided, call_site where);
 
-/// All that goes into `given`.
+/// The data behind `given`.
 struct circumstances {
   circumstances();
   circumstances(const circumstances&);
@@ -108,8 +108,8 @@ Reply only_answer(const decision& decided, call_site where = call_site()) {
   return as<Reply>(decided.then_nothing(where)->answer, where);
 }
 
-/// An aggregate with its past, and the circumstances of its next decision. Each call but take() returns a changed copy, so tests can share
-/// one history.
+/// An aggregate with its past events, and the inputs of its next decision. Each call but take() returns a changed copy, so tests can share
+/// one instance.
 template <record State>
 class history {
  public:
@@ -136,7 +136,7 @@ class history {
   /// `given::exists`: it has an event, and is not archived.
   bool exists() const noexcept { return given_.exists; }
 
-  /// A partner that was asked has replied. Give the replies in the order of the asks.
+  /// Adds a partner's reply. Add replies in the order of the asks.
   history with(const any_record& reply) const {
     return changed([&](history& h) { h.given_.replies.push_back(reply); });
   }

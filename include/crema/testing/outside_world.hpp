@@ -1,5 +1,4 @@
-// What a fake service can do in a simulation, besides answering requests. Use nothing else for time and chance: the same seed must give
-// the same run.
+// The simulation's interface for fake services. Use no other source of time or randomness: the same seed must give the same run.
 #pragma once
 
 #include <chrono>
@@ -25,8 +24,8 @@ class outside_world {
   /// A run is checked only when all such actions have run, so they must come to an end.
   virtual void after(std::chrono::milliseconds delay, std::function<void()> action) = 0;
 
-  /// Sends a webhook to any node, and again with growing pauses until one answers 2xx, 20 times at most. The simulation may also send it
-  /// late, twice or never. `make` runs for each try, so it can sign with the present time.
+  /// Sends a webhook to any node, and retries with backoff until one answers 2xx, 20 times at most. The simulation may also send it late,
+  /// twice or never. `make` runs for each attempt, so it can sign with the present time.
   virtual void send_webhook(std::function<http_request()> make) = 0;
   /// Sends one request to any node, as a customer's browser does. `then` gets nothing if no node answers within 10 seconds.
   virtual void visit(http_request request, std::function<void(const std::optional<http_response>&)> then) = 0;

@@ -3,8 +3,8 @@
 //   simulation(tickets).invariant("no seat is sold twice", [](const system_data& end) { … }).run();
 //   simulation(tickets).nodes(3).seeds(10).run();
 //
-// One seed is one run: eight clients send HTTP requests while actors are killed, disks fail, clocks jump and links are cut. Then the
-// faults end, all timers go off, and the run is checked: the runtime's guarantees, the system's books, and the invariants.
+// One seed is one run: eight clients send HTTP requests while actors are killed, disks fail, clocks jump and peer connections are cut. Then
+// the faults end, all timers fire, and the run is checked: the runtime's guarantees, the system's books, and the invariants.
 // docs/testing.md lists the checks. The same seed gives the same run. Only one simulation can run in a process at a time.
 //
 // Two environment variables take precedence over the code: CREMA_SEEDS=1-5000 chooses the seeds, and CREMA_REPLAY repeats one run.
@@ -28,7 +28,7 @@
 
 namespace crema::testing {
 
-/// What became of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
+/// The outcomes of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
 struct command_count {
   std::uint64_t sent = 0, accepted = 0, rejected = 0;
   std::string usual_rejection;  ///< the most frequent one; "not found" or "stale" only if there was no other
@@ -38,18 +38,18 @@ struct simulation_report {
   std::uint64_t runs = 0, faults = 0;
   std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
   std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
-  std::map<std::string, std::uint64_t> cases;      ///< that external services have met, and how often: "response lost", "paid late"
+  std::map<std::string, std::uint64_t> cases;      ///< counts of the cases that external services saw: "response lost", "paid late"
   std::vector<std::string> findings;               ///< one sentence for each check that failed; empty if the simulation passed
   std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
   std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
   std::vector<std::string> requests;               ///< the commands of that run, each with its answer
-  std::vector<std::string> events;                 ///< what that run recorded, also steps that were undone
-  std::vector<std::string> services;               ///< what its external services got and sent
+  std::vector<std::string> events;                 ///< that run's events, including undone steps
+  std::vector<std::string> services;               ///< that run's traffic with external services
 
   bool passed() const noexcept { return findings.empty(); }
 };
 
-/// All of it, for people.
+/// Formats the report as readable text.
 std::string to_string(const simulation_report& report);
 
 class simulation {
@@ -75,16 +75,16 @@ class simulation {
   /// timers set further timers without end.
   simulation& runs_timers_for(std::chrono::milliseconds limit);
 
-  /// Plays an external service that the system declares. Each run in which the settings use the service makes a new fake.
+  /// Simulates an external service that the system declares. Each run in which the settings use the service makes a new fake.
   simulation& service(std::string name, std::function<std::unique_ptr<fake_service>(outside_world&)> make);
   template <class Fake>
   simulation& service(std::string name) {
     return service(std::move(name), [](outside_world& world) { return std::make_unique<Fake>(world); });
   }
 
-  /// For a system with payments::declare(): plays Stripe and Toss, their customers and the shop's manager. `standing` returns the price of
-  /// each order that stands, in minor units, by its number. The check is that each is paid once, and all other money is returned.
-  /// Unless setting() or currency() say otherwise, the seeds take both providers, and the currency is KRW.
+  /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the shop's manager. `standing` returns the price
+  /// of each order still in effect, in minor units, by its number. The check is that each is paid once, and all other money is returned.
+  /// Unless setting() or currency() say otherwise, the seeds cover both providers, and the currency is KRW.
   simulation& payments(std::function<std::map<std::uint64_t, std::int64_t>(const system_data&)> standing);
 
   /// Checked at the end of each run. `check` throws if the invariant does not hold, for example by expect().

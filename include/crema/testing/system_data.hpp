@@ -1,4 +1,4 @@
-// What a running system has stored, as a test reads it: from a test_node, or in an invariant of a simulation.
+// Read access to a running system's stored data, from a test_node or in an invariant of a simulation.
 //
 // A collection is found by the type of its rows. If two collections have the same type, name one, as in rows<total>("dailyTotals").
 // An unknown type, collection or finder throws a `failure` that lists the known ones.
@@ -25,7 +25,7 @@ namespace crema::testing {
 
 class virtual_node;
 
-/// An argument of a finder, as it stands in a URL: "Paid", "2021-05-05", 7.
+/// An argument of a finder, as written in a URL: "Paid", "2021-05-05", 7.
 struct finder_argument {
   finder_argument(std::string is) : text(std::move(is)) {}              // NOLINT(google-explicit-constructor)
   finder_argument(const char* is) : text(is) {}                         // NOLINT(google-explicit-constructor)
@@ -55,7 +55,7 @@ class system_data {
   Row row(std::uint64_t id, std::string_view collection = {}, call_site where = call_site()) const {
     return as<Row>(get(type_of<Row>(), collection, id, where));
   }
-  /// What a finder or a sum of that collection answers, by number: find<order>("findByStatus", {"Paid"}).
+  /// The result of a finder or a sum, by number: find<order>("findByStatus", {"Paid"}).
   template <record Row>
   std::map<std::uint64_t, Row> find(std::string_view finder, std::initializer_list<finder_argument> arguments,
                                     std::string_view collection = {}, call_site where = call_site()) const {
@@ -71,9 +71,9 @@ class system_data {
       if (const auto* one = e.event.template as<Event>()) found.push_back({e.id, e.at, *one});
     return found;
   }
-  /// The notifications that were delivered, oldest first. One that was delivered again after a crash is there once.
+  /// The notifications that were delivered, oldest first. Redeliveries after a crash are omitted.
   std::vector<notification> notifications() const;
-  /// One sentence for each message that was given up: the command, and why.
+  /// One sentence for each dead letter, with the command and the reason.
   std::vector<std::string> dead_letters() const;
 
  protected:

@@ -6,7 +6,7 @@
 //   expect(node.row<order>(id).status == order_status::expired, "the hold ends after ten minutes");
 //
 // Each call returns when the node has nothing left to do at the present virtual time: policies have run, and views are up to date. Time
-// passes only in advance(), and while a command waits for a time-out. The same test does the same each time.
+// passes only in advance(), and while a command waits for a time-out. Tests are deterministic.
 #pragma once
 
 #include <chrono>
@@ -26,7 +26,7 @@
 namespace crema::testing {
 
 struct node_options {
-  system_settings settings{};    ///< of the system's own settings, those that are not at their defaults
+  system_settings settings{};    ///< overrides of the system's own settings
   std::string currency{};        ///< the setting shop.currency
   std::string time_zone{"UTC"};  ///< of `given::local`
   /// By external service, as in {{"carrier", {{"apiKey", "k"}}}}. Calls wait while a secret that they need is missing.
@@ -54,17 +54,17 @@ class test_node final : public system_data {
   /// The same with headers, such as a webhook. The bytes of the body are sent as they are.
   http_response request(const http_request& whole, call_site where = call_site());
 
-  /// Plays an external service from now on. `respond` gets each try of a call or a lookup, with the headers of authorized_by(). If it
-  /// returns nothing, the try has no response and times out. Without it, the service cannot be reached. Retries need advance().
+  /// Simulates an external service from now on. `respond` gets each attempt of a call or a lookup, with the headers of authorized_by(). If
+  /// it returns nothing, the attempt has no response and times out. Without it, the service cannot be reached. Retries need advance().
   void answer_calls(std::string_view service, std::function<std::optional<http_response>(const http_request&)> respond);
   /// The requests that `respond` has got, oldest first.
   std::vector<http_request> calls_to(std::string_view service) const;
 
   timestamp now() const;
-  /// Lets virtual time pass. Each timer goes off at its own time. An hour takes some milliseconds.
+  /// Advances virtual time. Each timer fires at its due time. A virtual hour takes a few milliseconds.
   void advance(std::chrono::milliseconds duration);
 
-  /// As an operator does: commands for a stopped context are rejected, and messages to it wait.
+  /// Stops a context as an operator would. Commands for it are rejected, and messages to it wait.
   void stop_context(std::string_view name, call_site where = call_site());
   void start_context(std::string_view name, call_site where = call_site());
 
@@ -74,7 +74,7 @@ class test_node final : public system_data {
   /// throws a failure with the node's message, and the former version runs again.
   void restart_with(system_declaration system, const node_options& options = {}, call_site where = call_site());
 
-  /// Throws a failure if a book does not balance, a message was given up, or `crema verify` would report a fault. Call it when no saga
+  /// Throws a failure if a book does not balance, a message was dead-lettered, or `crema verify` would report a fault. Call it when no saga
   /// waits for a timer, a call or a stopped context.
   void verify(call_site where = call_site()) const;
 

@@ -1,5 +1,5 @@
-// Work that waits in its middle for what only its caller can bring about. It has a thread of its own, as it has in a real node, but of the
-// two only one runs at a time: so it is as repeatable as all the rest.
+// A blocking task that runs like a coroutine. It has its own thread, as in a real node, but the task and its caller never run at the same
+// time, so it is deterministic.
 #pragma once
 
 #include <caf/logger.hpp>
@@ -13,14 +13,14 @@ namespace crema::sim {
 
 class errand {
  public:
-  /// `work` throws nothing. Nothing of it happens before go_on().
+  /// `work` must not throw. It starts with the first go_on().
   explicit errand(std::function<void()> work) : work_(std::move(work)) {}
-  /// It is over.
+  /// The work must have finished.
   ~errand() { thread_.join(); }
   errand(const errand&) = delete;
   errand& operator=(const errand&) = delete;
 
-  /// Returns when it waits or is over.
+  /// Runs the work until it waits or finishes.
   void go_on() {
     give(turn::work);
     if (!thread_.joinable())
@@ -32,7 +32,7 @@ class errand {
   }
   bool is_over() const noexcept { return turn_ == turn::over; }
 
-  /// By the work itself: until go_on().
+  /// Called by the work. Suspends it until the next go_on().
   void wait() {
     give(turn::caller);
     await_end_of(turn::caller);

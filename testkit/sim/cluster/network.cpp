@@ -27,7 +27,7 @@ class network::port final : public cluster::link_port {
     at->second.state.address = address;
   }
   void remove_peer(const std::string& node) override { peers_.erase(node); }
-  void strike(const std::string& /*node*/, const cluster::link_fault& /*fault*/) override {}  // a simulation strikes the network itself
+  void strike(const std::string& /*node*/, const cluster::link_fault& /*fault*/) override {}  // faults are injected into the network
   void reload_certificates() override {}
   cluster::refusals refused() const override { return {}; }
 

@@ -1,5 +1,5 @@
-// The links of simulated nodes, behind the port that TCP has in a real one. A link goes down at once when its peer ends, and only after a
-// while when it is cut or its peer is paused. Time counts in moments; nodes count from 0.
+// A simulated peer transport, behind the same port as TCP. A connection drops immediately when its peer exits, and after a delay when it is
+// cut or its peer is paused. Time is counted in `moment` ticks; nodes are numbered from 0.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@
 
 namespace crema::sim {
 
-/// The step of a simulated cluster's time, and the least that a message takes.
+/// The tick of a simulated cluster, and the minimum latency of a message.
 inline constexpr std::chrono::milliseconds moment{10};
 
 inline std::string name_of_node(std::size_t node) { return "n" + std::to_string(node + 1); }
@@ -41,12 +41,12 @@ class network {
   }
   bool is_cut(std::size_t from, std::size_t to) const { return wires_.is_cut(from, to); }
   bool is_sound(std::size_t from, std::size_t to) const { return !is_cut(from, to) && !delays_.contains({from, to}); }
-  /// No link is cut or delayed any more.
+  /// Removes all cuts and delays.
   void repair();
-  /// From now on, nothing is lost, doubled or overtaken by chance.
+  /// Stops random loss, duplication and reordering.
   void make_reliable();
 
-  std::chrono::milliseconds file_time = moment;  ///< that a copy of a state takes
+  std::chrono::milliseconds file_time = moment;  ///< the duration of a snapshot transfer
 
  private:
   class port;

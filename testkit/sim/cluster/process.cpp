@@ -54,7 +54,7 @@ std::shared_future<void> process::start_task(std::function<void()> work, std::ch
   return packaged->get_future();
 }
 
-// Tasks go on in the order in which they began.
+// Tasks resume in start order.
 bool process::run_one() {
   const auto ready =
       std::ranges::find_if(tasks_, [this](const task& t) { return t.until <= now_ || (t.awaited.valid() && has_ended(t.awaited)); });

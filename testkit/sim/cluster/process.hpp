@@ -1,4 +1,4 @@
-// One life of a simulated node: its clock, and its loops and tasks, of which one runs at a time, as a seed has it.
+// One process of a simulated node: its clock, loops and tasks. They run one at a time, in an order that the seed determines.
 #pragma once
 
 #include <list>
@@ -13,14 +13,14 @@ namespace crema::sim {
 
 class process final : public cluster::environment {
  public:
-  /// While `lags` is set, what would have a thread of its own may begin late.
+  /// While `lags` is set, background work may start late.
   process(network& links, std::size_t node, std::uint64_t seed, const bool& lags)
       : network_(links), node_(node), random_(seed), lags_(lags) {}
 
   void advance(std::chrono::microseconds d) { now_ += d; }
   bool is_paused() const noexcept { return now_ < paused_until_; }
   void resume() noexcept { paused_until_ = {}; }
-  /// One loop takes a step, or one task goes on. False: none can.
+  /// Steps one loop or resumes one task. Returns false if none can run.
   bool run_one();
   /// As spawn(), after this delay.
   std::shared_future<void> start_task(std::function<void()> work, std::chrono::milliseconds delay = {});
@@ -64,7 +64,7 @@ class process final : public cluster::environment {
   bool is_killed_ = false;
 };
 
-/// Also where there is none.
+/// Also true if there is no task.
 inline bool has_ended(const std::shared_future<void>& task) {
   return !task.valid() || task.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }

@@ -147,7 +147,7 @@ void simulated_cluster::calm() {
   threads_lag_ = false;
 }
 
-// What a node does may end it, or the power of all.
+// A node's step may have ended its process, or cut the power of all nodes.
 void simulated_cluster::bury() {
   if (!disk().has_power()) {
     ++counted_.power_cuts;
@@ -252,10 +252,10 @@ void simulated_cluster::compare_replicas() {
   for (shard_id shard = 0; shard < plan_.shards; ++shard) {
     const auto expected = common_rows(leader(shard)->member->host(shard).state());
     for (auto& m : machines_) {
-      if (!m.is_up()) continue;  // which was said already
+      if (!m.is_up()) continue;  // already reported
       const auto directory = plan_.shards > 1 ? directory_of(m) / storage::name_of_shard(shard) : directory_of(m);
       auto& host = m.member->host(shard);
-      // A replica that differs mends itself, and leaves this trace.
+      // A divergent replica repairs itself, and leaves this evidence.
       const bool differs =
           std::filesystem::exists(directory / "differing") || (host.has_replica() && common_rows(host.state()) != expected);
       found_.expect(!differs, name_of_node(m.index), " has other data than the leader of shard ", shard);

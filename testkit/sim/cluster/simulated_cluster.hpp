@@ -1,7 +1,7 @@
 // A cluster in virtual time. Each node is what `crema serve` runs (cluster::make_member), on a disk that can fail. Only threads, clocks and
 // sockets are simulated: process.hpp and network.hpp.
 //
-// All disks lose their power together; a node that is killed leaves what it wrote in its machine's memory. Only one may exist at a time.
+// All disks lose their power together; a killed node's writes stay in the page cache. Only one cluster may exist at a time.
 #pragma once
 
 #include <deque>
@@ -32,10 +32,10 @@ class simulated_cluster {
     std::deque<seat> seats;  ///< by shard. The first has the wall clock of all
     std::shared_ptr<storage::fault_plan> commits;
     std::int64_t speed_percent = 100;               ///< of the clock that steers the cluster
-    std::uint64_t drifts_one_in = 0;                ///< of so many moments the actors' clock counts one twice; 0: none
+    std::uint64_t drifts_one_in = 0;                ///< the actors' clock counts one in this many ticks twice; 0: no drift
     std::uint64_t starts_at = 0, commits_from = 0;  ///< moments
     std::string failure;                            ///< why its last process has ended by itself
-    bool has_started = true;                        ///< the last time that it tried
+    bool has_started = true;                        ///< whether the last start succeeded
 
     // While it is up
     std::shared_ptr<process> life;
@@ -56,7 +56,7 @@ class simulated_cluster {
     std::size_t nodes = 3;
     shard_id shards = 1;
     std::uint32_t replicas = 0;
-    std::chrono::milliseconds actors_moment = moment;  ///< less: more happens to the cluster within one request
+    std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
     http::webhook_parts webhooks = {};
     std::function<void(machine&, cluster::member_parts&)> before_start = {};
   };
@@ -68,7 +68,7 @@ class simulated_cluster {
   simulated_cluster(const simulated_cluster&) = delete;
   simulated_cluster& operator=(const simulated_cluster&) = delete;
 
-  /// So small that there are flushes, new segments and copies of the state in each run. What has a thread of its own is off.
+  /// Small enough that each run has flushes, new segments and snapshot transfers. Background threads are disabled.
   static storage::node_store_options store_options();
   std::filesystem::path directory_of(const machine& m) const { return scratch_.root / name_of_node(m.index); }
   testing::faulty_disk& disk() { return *scratch_.disk; }
@@ -77,25 +77,25 @@ class simulated_cluster {
   std::uint64_t now() const noexcept { return now_; }  ///< in moments
 
   void live_a_moment();
-  /// Time passes for actors and doors only.
+  /// Time passes for actors and system facades only.
   void skip(std::chrono::milliseconds d);
-  /// One actor, journal or loop does something. False: none has anything to do at this moment.
+  /// Steps one actor, journal or loop. Returns false if all are idle.
   bool take_step(testing::chance& schedule, std::uint64_t commit_one_in);
 
   /// As by kill -9. It starts again a little later.
   void kill(machine& m);
   /// As by SIGTERM.
   static void stop(machine& m);
-  /// No message is lost and no thread is late any more.
+  /// Stops message loss and thread delays.
   void calm();
 
-  /// Whose actors serve the shard; null: nobody's.
+  /// The machine whose actors serve the shard, or null.
   machine* leader(shard_id shard);
   testing::virtual_node* actors_of(shard_id shard) { return leader(shard) == nullptr ? nullptr : &leader(shard)->seats[shard].actors; }
   bool has_work();
-  /// For people. Empty: all nodes are up, replicas and leads are where the placement wants them, and no replica is behind.
+  /// Describes why the cluster is not quiescent. Empty if all nodes are up, replicas and leaders match the placement, and no replica lags.
   std::string rest_lacks();
-  /// At rest.
+  /// Requires a quiescent cluster.
   void compare_replicas();
 
   struct counts {

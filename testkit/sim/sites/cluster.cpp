@@ -13,7 +13,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A moment of the cluster is one millisecond for the actors, so that a run has room for many elections.
+// A tick of the cluster is one millisecond for the actors, so that a run has room for many elections.
 class site_of_cluster final : public site {
  public:
   site_of_cluster(site_plan plan, std::size_t nodes, testing::chance& schedule, findings& found)
@@ -45,7 +45,7 @@ class site_of_cluster final : public site {
   }
   std::int64_t now_ms() override { return now_ms_; }
   void pass_time(milliseconds d) override {
-    constexpr milliseconds lived_max{20};  // of a longer pause: replicas need not live through all of it, actors do
+    constexpr milliseconds lived_max{20};  // replicas skip the rest of a longer pause; actors do not
     now_ms_ += d.count();
     for (auto left = std::min(d, lived_max).count(); left > 0; --left) cluster_.live_a_moment();
     if (d > lived_max) cluster_.skip(d - lived_max);
@@ -122,7 +122,7 @@ class site_of_cluster final : public site {
     p.node.transport = plan_.transport_of(m.seats.front().actors, 0);
     if (plan_.broken == canary::answer_before_sync) cluster_.disk().ignore_syncs();
     if (!std::filesystem::exists(p.directory / storage::data_file_name)) return;
-    // LMDB trusts its pages, and reads behind the end of the file where a disk that lied has lost some.
+    // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
     if (plan_.broken == canary::answer_before_sync) storage::require_sound_pages(p.directory, "The disk lies");
     if (plan_.broken == canary::vote_after_amnesia && random_.one_in(3)) forget_all_but_id(cluster::replica_parts_of(p.directory, p.store));
   }

@@ -1,7 +1,7 @@
-// The disk of a simulated node: what was committed survives every life of it, what was not is gone.
+// The disk of a simulated node. Committed data survives restarts; uncommitted data is lost.
 //
-// There are two. One is a store in memory that fails on demand, in the place of the log and of LMDB: cheap, and a commit is whole or not
-// there. The other has the files of a node's own store, log and LMDB, on a disk that loses, tears and reorders what was not synced.
+// There are two implementations. One replaces the log and LMDB with an in-memory store that fails on demand; it is cheap, and commits are
+// atomic. The other runs the production store on a disk that loses, tears and reorders unsynced writes.
 #pragma once
 
 #include <cstdint>
@@ -22,20 +22,20 @@ class simulated_disk {
   simulated_disk(const simulated_disk&) = delete;
   simulated_disk& operator=(const simulated_disk&) = delete;
 
-  /// As a process finds it when it starts. Throws storage_error.
+  /// Opens the store as a starting process would. Throws storage_error.
   virtual std::shared_ptr<storage::store> mount() = 0;
-  /// The process dies now; what it still does on its way out may not reach the disk.
+  /// The process starts to crash. Its remaining writes may not reach the disk.
   virtual void begin_crash() {}
-  /// It has let go of everything.
+  /// The process has released all its resources.
   virtual void end_crash() {}
-  /// False: no process can go on with it.
+  /// Whether a process can still use the disk.
   virtual bool is_usable() const { return true; }
 
-  /// Nothing can be written any more, or only little.
+  /// Leaves little or no free space.
   virtual void fill_up(std::uint64_t /*pick*/) { plan_->fail_all(storage::storage_errc::full); }
-  /// Does what a fault of files asks for. False: there are none.
+  /// Applies a file fault. Returns false if the disk has no files.
   virtual bool strike(const fault& /*f*/) { return false; }
-  /// No fault lasts, and none is planned.
+  /// Clears all active and planned faults.
   virtual void mend() { plan_->clear(); }
   storage::fault_plan& plan() { return *plan_; }
 
@@ -46,7 +46,7 @@ class simulated_disk {
 };
 
 std::unique_ptr<simulated_disk> make_disk_in_memory(std::uint64_t seed, std::optional<canary> broken);
-/// One at a time in a process. `found` is told of damage that it finds taken for sound, or the other way round.
+/// Only one instance per process. Undetected corruption and false reports of corruption are added to `found`.
 std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, findings& found);
 
 }  // namespace crema::sim

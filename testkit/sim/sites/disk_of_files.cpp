@@ -23,13 +23,13 @@ using testing::chance;
 using testing::faulty_disk;
 namespace fs = std::filesystem;
 
-// So small that there are flushes, new segments and segments that are used again in each run. What has a thread of its own is off.
+// Small enough that each run has flushes, new segments and recycled segments. Background threads are disabled.
 storage::node_store_options options_of(chance random) {
   storage::node_store_options o;
   o.filter_bytes = 0;  // the simulation has one of its own
   o.state.map_bytes_max = 64ULL << 20U;
   o.state.map_reserve_bytes = 1ULL << 20U;
-  o.state.reserve_bytes = 0;  // what the machine has free is none of the seed's business
+  o.state.reserve_bytes = 0;  // a run must not depend on the machine's free space
   o.state.preallocate_bytes = 128ULL << 10U;
   o.log.log.segment_bytes = 2048ULL << random.below(5);
   o.log.log.ahead = o.log.flush_beside = false;
@@ -42,7 +42,7 @@ struct place_of_byte {
   std::uint64_t at = 0;
 };
 
-// One of the log that is in force and not in its last entry: a damaged last one cannot be told from one that was on its way.
+// Picks a byte of the live log before its last entry. A corrupt last entry is indistinguishable from a torn write.
 std::optional<place_of_byte> some_byte_of_log(const fs::path& directory, std::uint64_t pick) {
   if (!storage::id_of_log(directory)) return std::nullopt;
   const auto log = storage::recover_log(directory, {}, [](const storage::log_entry&) {});
@@ -116,7 +116,7 @@ class disk_of_files final : public simulated_disk {
   }
 
  private:
-  // A process that is killed leaves what it wrote in the machine's memory; so does one that ends by itself, which may write more.
+  // A killed process leaves its writes in the page cache. So does one that exits, which may write more first.
   enum class by : std::uint8_t { itself, kill, power_cut };
 
   faulty_disk& disk() { return *scratch_.disk; }
@@ -131,7 +131,7 @@ class disk_of_files final : public simulated_disk {
     return storage::open_node_store(data_, o);
   }
   std::unique_ptr<storage::store> open() try {
-    // LMDB trusts its pages, and reads behind the end of the file where a disk that lied has lost some.
+    // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
     if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
       storage::require_sound_pages(data_, "The disk lies");
     return open_store();
@@ -141,12 +141,12 @@ class disk_of_files final : public simulated_disk {
     throw;
   }
 
-  // The node says that its log is damaged, and gets a sound one; or the damage harms nobody, which the rest of the run shows.
+  // Either the node reports the corruption and gets an intact log, or the rest of the run must show that it is harmless.
   std::unique_ptr<storage::store> open_damaged_log(std::uint64_t pick) {
     const auto directory = storage::log_directory_of(data_);
     const auto place = some_byte_of_log(directory, pick);
     if (!place) return open();
-    disk().forget_faults();  // whatever is said now is said of the damage
+    disk().forget_faults();  // so that any error is due to the corruption
     flip(*place);
     try {
       return open_store();
@@ -161,8 +161,7 @@ class disk_of_files final : public simulated_disk {
     return open();
   }
 
-  // Whoever reads damaged data is told, or finds what is there without the damage. Nobody writes to it: what is made of damaged data could
-  // not be mended.
+  // Reading corrupt data must fail or return the original values. Nothing is written, since data derived from it could not be repaired.
   void look_at_damaged_state(std::uint64_t pick) {
     const auto before = readable();
     if (!before) return;  // nothing was made yet
@@ -173,7 +172,7 @@ class disk_of_files final : public simulated_disk {
     flip(place);
     found_.expect(!after || *after == *before, "a bit of byte ", place.at, " of the data file is flipped, and other data is read");
   }
-  // Of all that is there; nothing: somebody says that it is damaged.
+  // A digest of all data, or nullopt if corruption is reported.
   std::optional<std::uint64_t> readable() try {
     if (!storage::check_pages(data_ / storage::data_file_name).sound()) return std::nullopt;
     const auto opened = open_store(true);
@@ -192,10 +191,10 @@ class disk_of_files final : public simulated_disk {
   testing::scratch_disk scratch_;
   const fs::path data_ = scratch_.root / "data";
   by dies_ = by::itself;
-  bool failed_ = false;                   // a flush did, so the process has to end
-  bool refused_ = false;                  // by a node that finds damage where there is none
-  std::optional<std::uint64_t> damaged_;  // a pick: at the next start
-  std::optional<std::uint64_t> room_;     // bytes that it has left, as long as it is full
+  bool failed_ = false;                   // a flush failed, so the process must exit
+  bool refused_ = false;                  // a node falsely reported corruption
+  std::optional<std::uint64_t> damaged_;  // selects the corruption to apply at the next start
+  std::optional<std::uint64_t> room_;     // the remaining bytes while the disk is full
   std::uint64_t cut_again_in_ = 0;        // operations after the next restart; 0: not
 };
 

@@ -1,4 +1,4 @@
-// What every kind of site makes of a node.
+// Helpers for stepping a node, shared by all kinds of site.
 #pragma once
 
 #include <chrono>
@@ -13,18 +13,18 @@
 
 namespace crema::sim {
 
-/// One of its actors, which the schedule picks, handles one message. False: none has any.
+/// A randomly chosen actor handles one message. Returns false if all mailboxes are empty.
 bool run_somebody(testing::virtual_node& n, testing::chance& schedule);
 bool has_work(testing::virtual_node& n);
-/// What keeps the node from being at rest, for people; empty: it is.
+/// Describes why the node is not quiescent. Empty if it is.
 std::string rest_lacks(testing::virtual_node& n);
-/// How that ends if the node waits for nothing but timers.
+/// The suffix of that text if only timers remain.
 inline constexpr std::string_view timers_wait = " timers";
-/// How long it is, by the wall clock, until the first durable timer is due. Nothing: there is none.
+/// The wall clock time until the first durable timer is due, or nullopt if there is none.
 std::optional<std::chrono::milliseconds> until_next_timer(testing::virtual_node& n);
 /// The same for several shards.
 std::optional<std::chrono::milliseconds> until_next_timer(const std::vector<testing::virtual_node*>& shards);
-/// How long it is until the first call is tried again. Nothing: no call backs off, or an outbox has something that does not wait for that.
+/// The time until the next retry of a call. nullopt if no call is in backoff, or an outbox has other work.
 std::optional<std::chrono::milliseconds> until_next_try(const std::vector<testing::virtual_node*>& shards);
 /// Moves the wall clock as a fault asks, but no further than `error_max` from the true time.
 void jump_clock(testing::virtual_clock& clock, const fault& f, std::optional<std::chrono::milliseconds> error_max);

@@ -184,7 +184,7 @@ class one_node final : public site {
   std::deque<testing::virtual_node> shards_;
   std::uint64_t lives_ = 0;
   std::int64_t born_again_at_ms_ = 0;
-  std::string does_not_start_;  // why, the last time; empty: it did
+  std::string does_not_start_;  // why the last start failed; empty if it succeeded
 };
 
 }  // namespace

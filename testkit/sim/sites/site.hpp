@@ -1,7 +1,7 @@
-// Where a simulated system runs: on one node, or on a cluster of them. Its processes start, die and start again; the simulation has them
-// take one step after the other, and lets faults strike.
+// Where a simulated system runs: on one node, or on a cluster of them. Its processes start, die and start again; the simulation steps them
+// one at a time, and injects faults.
 //
-// There are two: one_node.cpp and cluster.cpp.
+// Implemented in one_node.cpp and cluster.cpp.
 #pragma once
 
 #include <chrono>
@@ -32,28 +32,28 @@ class site {
   virtual void restart() = 0;
   virtual std::int64_t now_ms() = 0;
   virtual void pass_time(std::chrono::milliseconds d) = 0;
-  /// Whoever the schedule picks does something; where nobody has anything to do, `pause` passes.
+  /// Runs one randomly scheduled step. If everything is idle, time advances by `pause`.
   virtual void take_step(std::chrono::milliseconds pause) = 0;
 
   /// Where requests can be sent at this moment.
   virtual std::vector<transport*> doors() = 0;
-  /// Whose actors run, one for each shard; empty: nobody's.
+  /// The nodes whose actors run, one per shard. Empty if none do.
   virtual std::vector<testing::virtual_node*> acting() = 0;
   /// Of all shards. Only while actors run.
   virtual front_door& door() = 0;
 
-  /// Does what a fault of processes, clocks, disks or links asks for. False: there is nobody whom it could strike now.
+  /// Applies a process, clock, disk or network fault. Returns false if it has no target now.
   virtual bool strike(const fault& f) = 0;
-  /// What lasts of that is over.
+  /// Heals the faults that persist.
   virtual void mend() = 0;
 
-  /// Why it will not start any more, though nothing fails; empty: it does.
+  /// Why the site fails to start although no fault is active. Empty if it starts.
   virtual std::string does_not_start() const = 0;
-  /// Somebody has something to do, or waits for more than time.
+  /// Whether any component has work, or waits for something other than time.
   virtual bool works() = 0;
-  /// What keeps it from being at rest, for people; empty: it is.
+  /// Describes why the site is not quiescent. Empty if it is.
   virtual std::string rest_lacks() = 0;
-  /// What only this kind of site must have at rest.
+  /// Checks the invariants of this kind of site, once it is quiescent.
   virtual void check(findings& /*found*/) {}
   /// Processes that were started.
   virtual std::uint64_t lives() const = 0;

@@ -1,4 +1,4 @@
-// What must agree in the system, counted while it happens: each book is a sentence with two sides.
+// The system's consistency checks, live. Each book is an invariant with two sides.
 
 import { number, parseTime } from "../../core/format";
 import { useLoaded } from "../../core/live";
@@ -13,7 +13,7 @@ import { Reconcile } from "./reconcile";
 import { say, translated } from "./texts";
 import "./books.css";
 
-/** What all books come to, in one sentence. It never says more than each of them does. */
+/** Summarizes all books in one sentence, which claims no more than each book does. */
 export function agreementOf({ books }: Pick<CountedBooks, "books">): VerdictProps {
   const count = (status: string) => books.filter(book => book.status === status).length;
   const [broken, pending, all] = [count("broken"), count("pending"), books.length];
@@ -24,7 +24,7 @@ export function agreementOf({ books }: Pick<CountedBooks, "books">): VerdictProp
 
 const SHORT_MS = 3000;
 
-/** The differences that are worth a line: those of sagas that have just begun come and go many times a second. */
+/** Omits the transient differences of sagas that have just begun. */
 export const lasting = (differences: readonly Difference[], now: Date): readonly Difference[] =>
   differences.filter(d => d.status === "broken" || now.getTime() - parseTime(d.since).getTime() > SHORT_MS);
 
@@ -40,7 +40,7 @@ function Pan({ x, sinks }: { x: number; sinks: number }) {
   );
 }
 
-/** The heavier side goes down. Says nothing that does not stand beside it in numbers. */
+/** A decorative pair of scales: the larger side goes down. */
 function Balance({ left, right, status }: Book) {
   const tilt = Math.sign(right.sum - left.sum) * degrees[status];
   const sinks = ARM * Math.sin((tilt * Math.PI) / 180);

@@ -40,7 +40,7 @@ export const say = texts({
   ],
 });
 
-// By the sentence itself: where a declaration changes it, its own words are shown until they are translated, too.
+// Keyed by the English sentence. A changed sentence is shown untranslated.
 const korean: Readonly<Record<string, string>> = {
   "Each booking that was checked against the calendar is in the calendar.":
     "캘린더에 요청한 예약은 모두 캘린더에 있습니다.",

@@ -1,4 +1,4 @@
-// The nodes that serve the system together, as the node that is asked sees them.
+// The cluster's nodes, as seen by the responding node.
 
 import { duration, number } from "../../core/format";
 import { useLoaded } from "../../core/live";
@@ -17,7 +17,7 @@ import "./cluster.css";
 const SIZE = 300;
 const RADIUS = 105;
 
-/** Places on a circle, the asked node at the top. */
+/** Positions on a circle, with the responding node at the top. */
 function placesOf(nodes: readonly ClusterNode[], asked: string): ReadonlyMap<string, { x: number; y: number }> {
   const sorted = nodes.toSorted((a, b) => Number(b.node === asked) - Number(a.node === asked));
   return new Map(
@@ -28,7 +28,7 @@ function placesOf(nodes: readonly ClusterNode[], asked: string): ReadonlyMap<str
   );
 }
 
-/** A picture of the nodes that the asked one reaches. A node on the other side of a partition has a broken line. */
+/** A diagram of the responding node's peer connections. An unreachable node has a dashed line. */
 function Links({ cluster }: { cluster: ClusterState }) {
   const places = placesOf(cluster.nodes, cluster.node);
   const from = places.get(cluster.node) ?? { x: SIZE / 2, y: SIZE / 2 };
@@ -106,7 +106,7 @@ const units = [
   ["minute", 60_000],
 ] as const;
 
-/** "3 d", "12 min": how long something lasts. */
+/** Formats a duration: "3 d", "12 min". */
 function lasting(ms: number): string {
   const found = units.find(([, size]) => ms >= size);
   return found ? say(found[0], { count: number(ms / found[1]) }) : duration(ms);

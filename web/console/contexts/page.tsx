@@ -1,4 +1,4 @@
-// The contexts of the system: stopped and started here, each with the bulkhead that stands in front of it.
+// The system's contexts with their bulkheads, and buttons to stop and start them.
 
 import { duration, number } from "../../core/format";
 import { useLoaded } from "../../core/live";
@@ -59,7 +59,7 @@ function Calls({ of }: { of: Bulkhead }) {
   );
 }
 
-/** Whether calls pass, how many places are taken, how the last calls went, and why the circuit opened. */
+/** The circuit's state, the slots in use, recent results, and why the circuit opened. */
 function BulkheadState({ name, of }: { name: string; of: Bulkhead }) {
   const { state, total, limits, opened } = of;
   const wasAsked = of.inFlight + of.queued + total.passed + total.refused > 0;

@@ -1,4 +1,4 @@
-// Declared fields as values on a page and as inputs of a form, and what was filled in as the body of a request.
+// Renders declared fields as values and form inputs, and builds request bodies from forms.
 
 import type { Command, FieldType } from "../../core/declaration";
 import { asValue, changesOf, type Edit } from "../../core/edits";
@@ -13,7 +13,7 @@ type Known = Readonly<Record<string, unknown>>;
 const hintOf = ({ meaning, example }: FieldType) =>
   [meaning, example !== undefined && say("example", { value: example })].filter(Boolean).join(" ");
 
-/** `row`: what is there already. */
+/** `row` supplies the initial values. */
 export function inputOf(field: FieldType, row: Known = {}): Field {
   const { name, kind, choices } = field;
   return {
@@ -38,15 +38,15 @@ function withNested(fields: readonly FieldType[], values: Known): Known {
   return { ...values, ...Object.fromEntries(parsed) };
 }
 
-/** What makes a row. */
+/** The body of a create request. */
 export const bodyOfNew = ({ status, fields }: Command, values: Values): Known => ({
   ...withNested(fields, values),
   ...(status !== undefined && { status }),
 });
 
 /**
- * What changes a row: the edits, where an emptied field becomes null. A field that has to be said is sent as it is `now`, and so is every
- * field where the whole row is replaced.
+ * The body of an update: the edits, with null for a cleared field. Required fields are added from `now`, as are all fields if the row is
+ * replaced.
  */
 export function bodyOfChange({ status, fields, method }: Command, edits: readonly Edit[], now: Known, values: Values) {
   const isWhole = method === "PUT";

@@ -1,4 +1,4 @@
-// The filters of a list. They stand in the page's address under the names that the API has for them, so that a link can be shared.
+// The filters of a list. They are stored in the URL under their API names, so that links can be shared.
 
 import { useRef, useState } from "preact/hooks";
 import type { Collection, Filter } from "../../core/declaration";
@@ -7,11 +7,11 @@ import { place, setQuery } from "../../core/router";
 import { type Field, Form, type Values } from "../../parts/form";
 import { say } from "./texts";
 
-/** Those that the address sets, with their values. */
+/** The filters in the URL, with their values. */
 export const activeFilters = ({ filters }: Collection, query: URLSearchParams) =>
   filters.map(filter => ({ ...filter, value: query.get(filter.parameter) ?? "" })).filter(({ value }) => value);
 
-/** Unless the reader has chosen, a range is listed in the order of its index. Any other order would read the whole range. */
+/** By default, a range is listed in the order of its index. Any other order would read the whole range. */
 export function sortOf(collection: Collection, query: URLSearchParams): string {
   const range = activeFilters(collection, query).find(
     ({ field, operator }) => operator !== "eq" && collection.indexed.includes(field.name),

@@ -1,4 +1,4 @@
-// A list of any length that scrolls: only the rows in view are drawn, and read from the node.
+// A virtualized list: only the visible rows are loaded and rendered.
 
 import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -26,16 +26,16 @@ export const PAGE = 100;
 const PAGES_KEPT = 12;
 
 /**
- * The rows as far as they are in view: a page is read when the reader scrolls to it, and forgotten far away from it.
- * It is read by its neighbour's cursor, and by its number only after a jump.
+ * A cache of the pages near the viewport. A page is loaded when it scrolls into view, and evicted when far away. It is requested by its
+ * neighbour's cursor, or by number after a jump.
  */
 export class RowPages {
   /** Undefined: not known yet. */
   readonly total = signal<number | undefined>(undefined);
-  /** False: `total` is only as far as the list was read. */
+  /** If false, `total` counts only the rows read so far. */
   isCounted = true;
   readonly problem = signal<Problem | undefined>(undefined);
-  /** Grows with each page that came. */
+  /** Incremented for each loaded page. */
   readonly turn = signal(0);
   private readonly pages = new Map<number, RowPage>();
   private readonly reading = new Map<number, AbortController>();
@@ -48,20 +48,20 @@ export class RowPages {
     return this.pages.get(Math.floor(index / PAGE))?.rows[index % PAGE];
   }
 
-  /** These rows are in view. */
+  /** Sets the visible range. */
   show(first: number, last: number): void {
     this.wanted = [...new Set([Math.floor(first / PAGE), Math.floor(last / PAGE)])];
     for (const [page, end] of this.reading) if (!this.wanted.includes(page)) end.abort();
     for (const page of this.wanted) if (!this.pages.has(page) && !this.reading.has(page)) void this.load(page);
   }
 
-  /** Reads what is in view again. The rest is old: it is forgotten, and read when somebody scrolls there. */
+  /** Reloads the visible pages, and evicts the others. */
   async refresh(): Promise<void> {
     for (const page of [...this.pages.keys()]) if (!this.wanted.includes(page)) this.pages.delete(page);
     await Promise.all(this.wanted.map(page => this.load(page)));
   }
 
-  /** Nobody looks any more. */
+  /** Call it when the list is no longer shown. */
   end(): void {
     for (const end of this.reading.values()) end.abort();
     this.wanted = [];
@@ -99,7 +99,7 @@ export class RowPages {
     return (page > 0 && known) || `page=${page}`;
   }
 
-  /** The pages behind this one do not join it any more. */
+  /** The following pages are no longer contiguous with this one. */
   private renewAfter(page: number): void {
     for (const other of [...this.pages.keys()])
       if (other > page && !this.wanted.includes(other)) this.pages.delete(other);
@@ -110,7 +110,7 @@ export class RowPages {
     const rows = rowsOf<AnyRow>(answer);
     const next = positionOf(answer, "next");
     const following = this.pages.get(page + 1);
-    this.pages.delete(page); // the newest stands last
+    this.pages.delete(page); // keeps the newest last
     this.pages.set(page, { rows, position, next, prev: positionOf(answer, "prev") });
     for (const other of [...this.pages.keys()].slice(0, -PAGES_KEPT)) this.pages.delete(other);
     if (next && following?.position !== next && following?.prev !== position) this.renewAfter(page);
@@ -126,11 +126,11 @@ export class RowPages {
   }
 }
 
-const ROW_PX = 36; // as data.css has it
-const AHEAD = 8; // rows that are drawn beyond what is seen
+const ROW_PX = 36; // must match data.css
+const AHEAD = 8; // rows rendered beyond the viewport
 const TOP = { first: 0, last: 40 };
-const LISTED_MOST = 400_000; // browsers draw no higher element
-const SCROLL_RESTS_MS = 60; // a reader who scrolls past a page does not need it
+const LISTED_MOST = 400_000; // browsers limit an element's height
+const SCROLL_RESTS_MS = 60; // debounce: pages that are scrolled past are not loaded
 
 const widths = {
   text: 11,
@@ -145,7 +145,7 @@ const widths = {
   list: 20,
 };
 
-/** In rem: room for what is mostly in such a field, and for its name. */
+/** The column width in rem, for a typical value and the field's name. */
 const widthOf = ({ kind, name }: FieldType) => Math.max(widths[kind], name.length * 0.62 + 2);
 
 function SortBy({
@@ -223,7 +223,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
     setView({ first, last: first + Math.ceil(clientHeight / ROW_PX) + 2 * AHEAD });
   };
 
-  // Rows do not move under somebody who has scrolled down: he is told that there are new ones.
+  // If the user has scrolled down, show a notice about new rows instead of moving the list.
   const catchUp = async (newest: string, end: AbortSignal) => {
     const total = view.first > 0 ? (await read<Partial<Paged>>(newest, end)).page?.totalElements : undefined;
     const more = Math.max(0, (total ?? 0) - (pages.total.peek() ?? 0));

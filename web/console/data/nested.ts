@@ -11,7 +11,7 @@ interface Money {
   readonly currency: string;
 }
 
-/** What stands in the inputs. Null: an optional record or list that is left out. Money's amount is in major units. */
+/** The contents of the inputs. Null: an optional record or list that is left out. Money's amount is in major units. */
 export type Draft = string | boolean | null | readonly Draft[] | Drafts;
 export interface Drafts {
   readonly [name: string]: Draft;
@@ -21,7 +21,7 @@ export const isNested = ({ parts }: FieldType) => parts !== undefined;
 
 export const itemOf = ({ parts }: FieldType) => parts?.[0] as FieldType;
 
-/** Behind the point, by ISO 4217. Intl has other numbers for some currencies. */
+/** Decimal places, by ISO 4217. Intl has other numbers for some currencies. */
 export function digitsOf({ minorDigits }: FieldType, currency: string): number {
   const has = (codes = "") => codes.split(" ").includes(currency);
   return has(minorDigits?.digits0) ? 0 : has(minorDigits?.digits3) ? 3 : 2;
@@ -76,7 +76,7 @@ export function draftOf(field: FieldType, value?: unknown): Draft {
   );
 }
 
-/** What is sent. Undefined: nothing was typed, or no number. */
+/** The value to send. Undefined for empty input or an invalid number. */
 export function sentOf(field: FieldType, draft: Draft): unknown {
   if (draft === null || draft === "") return undefined;
   if (field.kind === "money") {

@@ -1,4 +1,4 @@
-// Every collection of the system, made from its declaration alone: lists, finders, forms, and the history of each row.
+// A generic browser for all collections, generated from the declaration: lists, finders, forms, and each row's events.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Collection, Declaration } from "../../core/declaration";
@@ -21,7 +21,7 @@ import { NewRow, RowPage } from "./row";
 import { say } from "./texts";
 import "./data.css";
 
-/** The path of what is listed, by the address of the page. */
+/** The API path of the list, derived from the page's URL. */
 function listedPath({ name, finders }: Collection, query: URLSearchParams): string {
   const finder = finders.find(one => one.name === query.get("finder"));
   if (!finder) return `/${name}`;
@@ -29,7 +29,7 @@ function listedPath({ name, finders }: Collection, query: URLSearchParams): stri
   return `/${name}/search/${finder.name}?${new URLSearchParams(wanted)}`;
 }
 
-/** The declared finders as a form. What was searched for stands in the address, so that a link can be shared. */
+/** The declared finders as a form. The search is stored in the URL, so that a link can be shared. */
 function Finders({ collection: { name, finders } }: { collection: Collection }) {
   const { query } = place.value;
   const [chosen, setChosen] = useState(query.get("finder") ?? finders[0]?.name);

@@ -1,4 +1,4 @@
-// One row: what it is now, what can be done with it, and what happened to it.
+// One row: its current state, available commands and events.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Collection, Command } from "../../core/declaration";
@@ -25,7 +25,7 @@ interface Change {
   readonly after: unknown;
 }
 
-/** What an event says that the one before it did not. */
+/** The fields that differ from the previous event. */
 export function changesOf(event: NodeEvent, before: NodeEvent | undefined): readonly Change[] {
   return Object.keys(event)
     .filter(
@@ -91,7 +91,7 @@ interface CommandProps {
   readonly onDone: () => void;
 }
 
-/** A command as a button, or as a form where more has to be said. */
+/** A command as a button, or as a form if it needs input. */
 function CommandOf({ command, path, row, onDone }: CommandProps) {
   const { method, status, fields } = command;
   const name = status ?? say(method === "PUT" ? "replace" : "change");
@@ -171,7 +171,7 @@ function Commands({ collection, path, row, onDone }: { collection: Collection } 
 export function RowPage({ collection, id }: { collection: Collection; id: string }) {
   const path = `/${collection.name}/${id}`;
   const [row, again] = useLoaded<Row>(path, { after: {} });
-  const [turn, setTurn] = useState(0); // its history is read again after what was done here
+  const [turn, setTurn] = useState(0); // reloads the row's events after a command
   const done = () => {
     again();
     setTurn(turn + 1);
@@ -207,7 +207,7 @@ export function RowPage({ collection, id }: { collection: Collection; id: string
   );
 }
 
-/** The form of a command that makes one. Of several, the plain one is shown first. */
+/** The form for creating a row. If there are several, the plain one comes first. */
 export function NewRow({ collection }: { collection: Collection }) {
   const make = (command: Command) => async (values: Values) => {
     const made = await create(`/${collection.name}`, bodyOfNew(command, values));

@@ -212,9 +212,9 @@ export const drills: readonly Drill[] = [
 
 type Verdict = "yes" | "notYet" | "no";
 
-const isBusy = signal(false); // one at a time, or nobody knows what led to what
+const isBusy = signal(false); // one drill at a time, so that effects can be attributed
 
-/** Also among tabs, where the browser can tell. False: another one runs a drill. */
+/** Also excludes other tabs, if the browser supports it. Returns false if another tab runs a drill. */
 async function alone(act: () => Promise<void>): Promise<boolean> {
   if (!navigator.locks) return act().then(() => true);
   return navigator.locks.request(`crema drill ${prefix}`, { ifAvailable: true }, async lock => {
@@ -223,7 +223,7 @@ async function alone(act: () => Promise<void>): Promise<boolean> {
   });
 }
 
-/** Keeps the facts by which each expectation came true: they are shown beside its tick, whatever is seen later. */
+/** Keeps the observations that satisfied each expectation, to show beside its check mark. */
 export class Checks {
   private readonly proofs = new Map<Expectation, Facts>();
 
@@ -272,7 +272,7 @@ function DrillCard({ drill, subject, declaration }: { drill: Drill; subject: Sub
   const [run, setRun] = useState<Run>();
   const latest = useRef(run);
   latest.current = run;
-  useEffect(() => () => latest.current?.end.abort(), []); // a reader who leaves the page leaves nothing broken
+  useEffect(() => () => latest.current?.end.abort(), []); // leaving the page aborts the drill and cleans up
   const names = { partner: subject.partner ?? subject.later, later: subject.later };
 
   const start = async () => {
@@ -333,7 +333,7 @@ function DrillCard({ drill, subject, declaration }: { drill: Drill; subject: Sub
   );
 }
 
-/** What a page that was closed has left. */
+/** Undoes the changes that a closed page left behind. */
 function useLeftovers(): boolean {
   const [isBack, setBack] = useState(true);
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Where a drill is carried out: it breaks things, makes orders, looks what happens, and puts everything back, whatever becomes of it.
+// Runs a drill: injects faults, places orders, observes the node, and always cleans up.
 
 import { signal } from "@preact/signals";
 import type { Collection, Declaration } from "../../core/declaration";
@@ -18,27 +18,25 @@ const KEY = `crema.drill ${prefix}`;
 const AT_ONCE = 4; // a browser has six connections
 const AGAIN_MS = 1000;
 
-/** Faults and contexts are the node's: they come first, and cannot wait for another visit. */
+/** Faults and stopped contexts affect the whole node, so they are undone first and cannot wait for another visit. */
 const isOfTheNode = ({ path }: Undo) => path.startsWith("/actuator/");
 
 /**
- * What a drill has changed, and how each of it is put back: also when the page is closed in the middle, or the node is away for a while.
- *
- * The list stands in the browser's storage. What a closed page could not put back, the next one does.
+ * The undo log of a drill. It is kept in browser storage, so cleanup survives a closed page or a node outage: the next page completes it.
  */
 export class PutBack {
   private open: readonly Undo[] = JSON.parse(localStorage.getItem(KEY) ?? "[]");
   private readonly taken = new Set<Undo>();
 
   add(undo: Undo): void {
-    this.keep([undo, ...this.open]); // the last comes first
+    this.keep([undo, ...this.open]); // undone in reverse order
   }
 
   get isEmpty(): boolean {
     return this.open.length === 0;
   }
 
-  /** Until nothing is left. */
+  /** Undoes all changes. */
   async all(): Promise<void> {
     for (const undo of this.open.filter(isOfTheNode)) await this.one(undo);
     const work = async () => {
@@ -47,12 +45,12 @@ export class PutBack {
     await Promise.all(Array.from({ length: AT_ONCE }, work));
   }
 
-  /** Those whose paths begin so, before the drill is over. */
+  /** Undoes the changes with this path prefix, before the drill ends. */
   async now(beginning: string): Promise<void> {
     for (const undo of this.open.filter(({ path }) => path.startsWith(beginning))) await this.one(undo);
   }
 
-  /** The page goes: only requests that need no answer are left to it. */
+  /** On page unload, only fire-and-forget requests are possible. */
   leave(): void {
     for (const { method, path, body } of this.open.filter(isOfTheNode)) {
       const headers = { "Content-Type": "application/json", "Crema-Page": "1" };
@@ -66,7 +64,7 @@ export class PutBack {
     return next;
   }
 
-  // What is refused was put back already, or cannot be: an order that was delivered meanwhile.
+  // A rejection means that the change is already undone, or cannot be, like an order that was delivered.
   private async one(undo: Undo): Promise<void> {
     try {
       await request(undo.method, undo.path, { body: undo.body ?? {} });
@@ -86,21 +84,21 @@ export class PutBack {
   }
 }
 
-/** What a drill has to know of a system: which request begins the whole way, and which contexts take part in it. */
+/** Describes a system for drills: the request that starts its workflow, and the contexts involved. */
 export interface Subject {
   /** The collection whose rows customers make. */
   readonly orders: string;
-  /** The context that is asked before the customer has his answer. */
+  /** The context that is asked synchronously, before the response. */
   readonly partner?: string;
-  /** The context that is told afterwards. */
+  /** The context that receives a durable message afterwards. */
   readonly later: string;
   /** The collection of the products that can be ordered. */
   readonly menu?: string;
-  /** What has to be there first, and the field that names it. */
+  /** Rows that must exist first, and the fields that refer to them. */
   readonly needs?: readonly { collection: string; as: string; body?: Readonly<Record<string, unknown>> }[];
 }
 
-/** Where a cafeteria has a menu, it takes no other order than of that. */
+/** A cafeteria with a menu accepts only its products. */
 async function fromMenu(collection: string): Promise<object> {
   type Product = Numbered & { productName: string; price: number; soldOut: boolean };
   const menu = rowsOf<Product>(await read(`/${collection}?size=1000`));
@@ -111,14 +109,14 @@ async function fromMenu(collection: string): Promise<object> {
 /** Shared with `crema drill`. app/drill/definition.hpp describes the fields that only the command uses. */
 export const subjects: Readonly<Record<string, Subject>> = definitions;
 
-/** How a row is taken back: it is removed, or canceled. */
+/** How to undo a row: by deleting or canceling it. */
 function cancelOf({ canRemove, commands }: Collection) {
   if (canRemove) return { method: "DELETE" as const };
   const cancel = commands.find(({ status, fields }) => status && /cancel/i.test(status) && fields.length === 0);
   return cancel && { method: "PATCH" as const, body: { status: cancel.status } };
 }
 
-/** What is seen of a node while a drill runs. */
+/** Observations of the node during a drill. */
 export interface Facts {
   /** Orders by how they were answered. */
   readonly sent: number;
@@ -127,13 +125,13 @@ export interface Facts {
   readonly refused: number;
   /** After a while: 500, 504. */
   readonly failed: number;
-  /** How long the node took to refuse one, mostly. */
+  /** The node's typical time to reject an order. */
   readonly refusalMs?: number | undefined;
   /** Orders that got no answer and were sent again, under the same key. */
   readonly repeated: number;
   readonly circuit?: Circuit | undefined;
   readonly wasOpen: boolean;
-  /** Messages for the context that is told later. */
+  /** Messages queued for the `later` context. */
   readonly waiting: number;
   readonly mostWaiting: number;
   readonly struck: number;
@@ -166,7 +164,7 @@ const isUp = () =>
     why => (why instanceof Problem && why.status === 503 ? false : undefined),
   );
 
-/** Looks at the node. One question after the other: the connections are for the orders. */
+/** Polls the node. The requests are sequential, to leave the connections free for orders. */
 async function look(subject: Subject, before: () => Facts): Promise<Partial<Facts>> {
   const isAlive = await isUp();
   if (isAlive === undefined) return { isAlive, wasAway: true };
@@ -188,7 +186,7 @@ async function look(subject: Subject, before: () => Facts): Promise<Partial<Fact
   };
 }
 
-/** By the node's own record: in the browser, an order also waits for one of six connections. */
+/** Measured by the node: in the browser, an order also waits for one of six connections. */
 async function timeOfRefusal(): Promise<number | undefined> {
   const found = await orNothing<Spans>("/actuator/traces");
   const took = (found?.spans ?? [])
@@ -199,7 +197,7 @@ async function timeOfRefusal(): Promise<number | undefined> {
 }
 
 const LOOK_EVERY_MS = 700;
-const LONGEST_MS = 90_000; // a fault ends by then, also if nobody is left to heal it
+const LONGEST_MS = 90_000; // faults expire even if the page is gone
 const ORDERS_MOST = 400;
 
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
@@ -208,9 +206,9 @@ interface Load {
   readonly customers: number;
   readonly most?: number;
   readonly untilMs: number;
-  /** Enough was seen. */
+  /** Stops the load once it returns true. */
   readonly until?: (facts: Facts) => boolean;
-  /** Orders that are refused for a moment are sent again, too, under the same key. */
+  /** Also retries temporary rejections, under the same key. */
   readonly insists?: boolean;
 }
 
@@ -225,7 +223,7 @@ export class Lab {
     private readonly end: AbortSignal,
   ) {}
 
-  /** Runs a drill, with the eyes open, and puts everything back. Throws what went wrong in the drill itself. */
+  /** Runs a drill while observing the node, then cleans up. Rethrows the drill's error. */
   async run(drill: (lab: Lab) => Promise<void>): Promise<void> {
     const leave = () => this.back.leave();
     addEventListener("pagehide", leave);
@@ -265,7 +263,7 @@ export class Lab {
     return this.back.now("/actuator/faults");
   }
 
-  /** False: it did not come true in time. */
+  /** Returns false on timeout. */
   async until(condition: (facts: Facts) => boolean, ms: number): Promise<boolean> {
     const deadline = Date.now() + ms;
     while (!condition(this.facts.value)) {
@@ -294,7 +292,7 @@ export class Lab {
     return this.declaration.collections.find(collection => collection.name === name);
   }
 
-  /** A body that would be taken, as the declaration has it. */
+  /** A valid example body from the declaration. */
   private exampleOf(name: string): Readonly<Record<string, unknown>> {
     return this.collection(name)?.commands.find(({ method }) => method === "POST")?.example ?? {};
   }
@@ -318,7 +316,7 @@ export class Lab {
     this.body = { ...this.exampleOf(orders), ...named, ...(menu ? await fromMenu(menu) : {}) };
   }
 
-  /** Customers who order one after the other. */
+  /** Generates load. Each customer sends orders sequentially. */
   async load({ customers, most = ORDERS_MOST, untilMs, until = () => false, insists = false }: Load): Promise<void> {
     const deadline = Date.now() + untilMs;
     let left = most;
@@ -335,7 +333,7 @@ export class Lab {
   private async order(insists: boolean): Promise<void> {
     this.see({ sent: this.facts.value.sent + 1 });
     const key = newKey();
-    let isUnknown = false; // such an order is neither refused nor failed, and has to be put back if it was accepted
+    let isUnknown = false; // such an order is neither refused nor failed, and has to be undone if it was accepted
     for (;;) {
       const answer = await this.post(key);
       const { accepted, refused, failed, repeated } = this.facts.value;
@@ -349,7 +347,7 @@ export class Lab {
       }
       if (answer.status !== 503) return this.see({ failed: failed + 1 });
       this.see({ refused: refused + 1 });
-      return sleep(100); // a customer who is refused thinks for a moment
+      return sleep(100); // pause briefly after a rejection
     }
   }
 

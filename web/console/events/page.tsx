@@ -1,4 +1,4 @@
-// Everything that happens, as it happens. What is filtered stands in the address, so that a link can be shared.
+// The live event stream. Filters are stored in the URL, so that links can be shared.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { type Batch, type NodeEvent, readPastEvents, type StreamState } from "../../core/events";
@@ -18,7 +18,7 @@ import { say } from "./texts";
 import "./events.css";
 
 const KEPT = 150;
-const SHOWN_OF_A_FLOOD = 30; // nobody reads more while they change several times a second
+const SHOWN_OF_A_FLOOD = 30; // more rows are unreadable at several updates per second
 const RATE_OVER_MS = 3000;
 
 interface Window {
@@ -37,7 +37,7 @@ interface Arrival {
   readonly skipped: number;
 }
 
-/** The newest events, as far as somebody can look at them: a bounded list that can stand still while the stream goes on. */
+/** A bounded list of the newest events. It can be paused while the stream continues. */
 export class EventWindow {
   private newest: readonly NodeEvent[] = [];
   private shown: readonly NodeEvent[] | undefined; // while it is paused
@@ -46,13 +46,13 @@ export class EventWindow {
 
   add({ events, skipped }: Batch, at: number): void {
     const last = this.newest[0]?.offset ?? 0;
-    const fresh = events.filter(event => event.offset > last).reverse(); // what was told twice is shown once
+    const fresh = events.filter(event => event.offset > last).reverse(); // drops duplicates
     this.newest = [...fresh, ...this.newest].slice(0, KEPT);
     this.missed += fresh.length + skipped;
     this.arrivals = [...this.arrivals, { at, count: fresh.length + skipped, skipped }];
   }
 
-  /** What was there before the stream was followed. */
+  /** Adds events from before the subscription. */
   addPast(events: readonly NodeEvent[]): void {
     const oldest = this.newest.at(-1)?.offset ?? Number.POSITIVE_INFINITY;
     this.newest = [...this.newest, ...events.filter(event => event.offset < oldest).reverse()].slice(0, KEPT);
@@ -85,7 +85,7 @@ export class EventWindow {
   }
 }
 
-/** What of an event is worth a line: its own fields. */
+/** An event's own fields, as one line. */
 function factsOf(event: NodeEvent): string {
   const { eventType, timestamp, id, offset, traceId, context, ...facts } = event;
   return Object.entries(facts)
@@ -108,7 +108,7 @@ function EventDetails({ event }: { event: NodeEvent }) {
   );
 }
 
-/** By its place in the stream. */
+/** Shows the event at an offset. */
 function OneEvent({ offset }: { offset: string }) {
   const { data, problem, loading } = usePastEvents(`/events?from=${offset}`, 1);
   const event = data?.find(found => String(found.offset) === offset);
@@ -131,7 +131,7 @@ function OneEvent({ offset }: { offset: string }) {
 }
 
 const PAST = 100;
-const PAST_FILTERED = 3000; // places that are searched for the few that are wanted
+const PAST_FILTERED = 3000; // offsets to scan for past events when a filter is set
 
 // Hours, minutes and seconds. Many events have the same.
 let lastClock = { of: "", text: "" };
@@ -143,7 +143,7 @@ function clock(timestamp: string): string {
   return lastClock.text;
 }
 
-/** What happened just before. Who may not ask how far the node is begins with an empty list. */
+/** Loads recent events. A user who may not read the node's position starts with an empty list. */
 async function lately(filters: string, signal: AbortSignal): Promise<readonly NodeEvent[]> {
   const { upTo } = await read<{ upTo: number }>("/actuator/books", signal);
   const places = filters ? PAST_FILTERED : PAST;
@@ -179,7 +179,7 @@ function EventRow({ event, isOpen, onOpen }: { event: NodeEvent; isOpen: boolean
   );
 }
 
-/** It stands still while the reader looks at an event, or has paused it. `filters`: "context=drink&type=Made", as the API takes them. */
+/** The list freezes while it is paused or an event is open. `filters`: "context=drink&type=Made", as the API takes them. */
 function Stream({ filters }: { filters: string }) {
   const events = useMemo(() => new EventWindow(), []);
   const [, setTurn] = useState(0);

@@ -1,4 +1,4 @@
-// What can be broken, and what each kind has to know: as docs/faults.md lists them. The node checks everything once more.
+// The fault kinds and their parameters, as in docs/faults.md. The node validates them again.
 
 import type { Field } from "../../parts/form";
 import { say } from "./texts";
@@ -21,11 +21,11 @@ interface Kind {
   readonly on: readonly Place[];
   readonly delay?: true;
   readonly by?: true;
-  /** It strikes at each occasion: a rate and a count say nothing. */
+  /** The fault always fires, so rate and count do not apply. */
   readonly always?: true;
 }
 
-/** By where they strike. A kind that strikes in several places stands in each. */
+/** Grouped by target kind. A fault kind may appear in several groups. */
 export const groups = ["handler", "link", "service", "actor", "journal", "node", "nodes"] as const;
 export type Group = (typeof groups)[number];
 
@@ -72,7 +72,7 @@ export const kinds: Readonly<Record<Group, readonly Kind[]>> = {
   ],
 };
 
-/** These end the process: somebody has to start it again. */
+/** These faults end the process, which must then be restarted. */
 export const endsTheNode = (group: Group, kind: string) =>
   (group === "journal" && kind !== "slow") || (group === "node" && kind === "kill");
 
@@ -83,14 +83,14 @@ export interface Parts {
   /** "payment/partition-3", "customercenter/projector", "timers". */
   readonly actors: readonly string[];
   readonly nodes: readonly string[];
-  /** None: all data are in one. */
+  /** Empty with a single shard. */
   readonly shards: readonly number[];
 }
 
 const pairs = (names: readonly string[]) =>
   names.flatMap(from => names.filter(to => to !== from).map(to => `${from}->${to}`));
 
-/** What such a fault can strike in this system. */
+/** The possible targets of this kind in this system. */
 export function targetsOf({ on }: Kind, { contexts, services, actors, nodes }: Parts): readonly string[] {
   const of: Readonly<Record<Place, readonly string[]>> = {
     handler: contexts,
@@ -111,7 +111,7 @@ export function targetsOf({ on }: Kind, { contexts, services, actors, nodes }: P
 const LASTS_MS = 30_000;
 const DAY_MS = 24 * 3600 * 1000;
 
-/** The fields that mean something to this kind. */
+/** The fields that apply to this kind. */
 export function fieldsOf(group: Group, kind: Kind, parts: Parts): Field[] {
   const targets = targetsOf(kind, parts);
   const hint = group === "handler" ? say("targetHint", { example: `${parts.contexts[0]}/17` }) : undefined;

@@ -35,7 +35,7 @@ function Manner({ delayMaxMs, delayMinMs = 0, byMs, rate, count, durationMs, not
   );
 }
 
-/** The faults that somebody has injected: what they strike, how often they did, and how to end them. */
+/** The injected faults, with their targets, fire counts and remove buttons. */
 function ActiveFaults({ faults, onChange }: { faults: readonly Fault[]; onChange: () => void }) {
   const heal = (path: string) => () => request("DELETE", `/actuator/faults${path}`).finally(onChange);
   const healOne = ({ id, shard }: Fault) => (
@@ -77,7 +77,7 @@ function actorsOf(root: Supervised | undefined): string[] {
 function useParts(): Parts {
   const contexts = useLoaded<readonly ContextState[]>("/actuator/contexts")[0].value.data ?? [];
   const [root] = useLoaded<Supervised>("/actuator/supervisors");
-  const [cluster] = useLoaded<ClusterState>("/actuator/cluster"); // 404: it stands alone
+  const [cluster] = useLoaded<ClusterState>("/actuator/cluster"); // 404 on a standalone node
   return {
     contexts: contexts.filter(({ kind }) => kind !== "service").map(({ name }) => name),
     services: contexts.filter(({ kind }) => kind === "service").map(({ name }) => name),
@@ -150,7 +150,7 @@ function Off() {
 }
 
 export default function Faults() {
-  const [faults, again] = useLoaded<readonly Fault[]>("/actuator/faults", { everyMs: 1000 }); // no event tells of a strike
+  const [faults, again] = useLoaded<readonly Fault[]>("/actuator/faults", { everyMs: 1000 }); // polled: a fault fires without an event
   return (
     <>
       <h1>{title("faults")}</h1>

@@ -1,4 +1,4 @@
-// Consumer groups: how far each one is behind, who its members are, and who reads which partition.
+// Consumer groups: their lag, members and partition assignments.
 
 import { number } from "../../core/format";
 import { useLoaded } from "../../core/live";

@@ -1,4 +1,4 @@
-// The last hour of the node's figures. Read once; then only what is new, so that a page may stay open for days.
+// The node's time series for the last hour. Updates are incremental, so a page can stay open for days.
 
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -37,7 +37,7 @@ const seriesOf = (pointsOf: (figure: Figure) => Points) =>
 const POINTS_MAX = 720;
 const EMPTY: History = { stepSeconds: 5, times: [], series: seriesOf(() => []) };
 
-/** Adds what is new in an answer. Where the node was away in between, a point without values parts the lines. */
+/** Appends the new points of a response. After downtime, an empty point breaks the lines. */
 export function append(before: History, { stepSeconds, to, series }: FigureHistory): History {
   const end = Date.parse(to) / 1000;
   const count = series.requests.length;
@@ -56,7 +56,7 @@ export function append(before: History, { stepSeconds, to, series }: FigureHisto
   };
 }
 
-/** The last minutes. The times begin that long ago also where nothing is known yet, so charts keep their width. */
+/** The last minutes, padded where there is no data, so that charts keep their width. */
 export function lastMinutes({ stepSeconds, times, series }: History, minutes: number): History {
   const end = times.at(-1) ?? 0;
   const begin = end - minutes * 60;

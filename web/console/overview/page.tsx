@@ -1,4 +1,4 @@
-// The first look: what is wrong, what the node does now, and how the last minutes were.
+// The overview: current problems, current activity, and charts of the last minutes.
 
 import type { Signal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
@@ -132,7 +132,7 @@ function Wrongs({ all }: { all: readonly Wrong[] }) {
   );
 }
 
-// A node that is DOWN says so with a 503. That is an answer, and no failure to read.
+// A node that is DOWN returns 503 with a valid report.
 const readHealth = (path: string, end: AbortSignal) =>
   read<Health>(path, end).catch(why => {
     const health = asProblem(why).answer as Health | undefined;

@@ -1,4 +1,4 @@
-// What is wrong with the node now, in sentences, the worst first.
+// Describes the node's current problems, worst first.
 
 import { number } from "../../core/format";
 import type { Bulkheads, ContextState, CountedBooks, ExternalService, Health } from "../answers";
@@ -8,11 +8,11 @@ import { say } from "./texts";
 export interface Wrong {
   readonly tone: "bad" | "busy";
   readonly text: string;
-  /** The page where it is mended. */
+  /** The page on which to fix it. */
   readonly page: "books" | "cluster" | "contexts" | "services" | "settings" | "stuck" | "supervision";
 }
 
-/** What was read of the node; what could not be read is left out. */
+/** The node's reports. Those that failed to load are absent. */
 interface Looked {
   readonly health?: Health | undefined;
   readonly contexts?: readonly ContextState[] | undefined;
@@ -26,7 +26,7 @@ type Components = Health["components"];
 const bad = (text: string, page: Wrong["page"]): Wrong => ({ tone: "bad", text, page });
 const busy = (text: string, page: Wrong["page"]): Wrong => ({ tone: "busy", text, page });
 
-/** What it means that a component is DOWN. None: its details are not known, or a later version calls it so. */
+/** Explains each DOWN component. There is no entry if its details are unavailable, or it is from a newer version. */
 function meaningOf({ storage, undos, outbox, recovery }: Components): Readonly<Record<string, Wrong | undefined>> {
   const chains = recovery?.chainsToSettle;
   return {

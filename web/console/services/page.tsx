@@ -130,7 +130,7 @@ function WaitingCalls({ of: { calls, more }, onChange }: { of: Calls; onChange: 
 }
 
 export default function Services() {
-  const [calls, again] = useLoaded<Calls>("/actuator/calls", { everyMs: 2000 }); // no event tells of a failed try
+  const [calls, again] = useLoaded<Calls>("/actuator/calls", { everyMs: 2000 }); // polled: failed attempts have no event
   return (
     <>
       <h1>{title("services")}</h1>

@@ -1,4 +1,4 @@
-// Every setting of the running node: what it is, where that comes from, and what it means.
+// Every setting of the running node, with its value, source and description.
 
 import { number } from "../../core/format";
 import { grouped } from "../../core/grouped";
@@ -27,7 +27,7 @@ export function search(all: readonly Setting[], words: string, changed: boolean)
   });
 }
 
-/** By what stands before the first dot, in the order in which they are declared. */
+/** Groups by the prefix before the first dot, in declaration order. */
 export const bySection = (settings: readonly Setting[]) => [
   ...grouped(settings, ({ name }) => name.split(".")[0] ?? ""),
 ];

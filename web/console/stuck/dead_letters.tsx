@@ -16,7 +16,7 @@ export const TraceLink = ({ to }: { to: string }) =>
 
 type Treatment = (letter: DeadLetter) => Promise<unknown>;
 
-/** Does it to each, one after the other, whatever becomes of the others. Throws with how many did not succeed, and why. */
+/** Applies `act` to each letter in turn, even after failures. Throws with the failure count and reason. */
 export async function toEach<T>(letters: readonly T[], act: (letter: T) => Promise<unknown>): Promise<void> {
   const failures: ReturnType<typeof failureOf>[] = [];
   for (const letter of letters) await act(letter).catch(why => failures.push(failureOf(why)));
@@ -51,7 +51,7 @@ const Letter = ({ message, state, reason, fields, traceId, from, key }: DeadLett
   </details>
 );
 
-/** Messages whose handlers failed too often: one or many are sent again, or dropped. */
+/** Messages whose handlers failed too often: they can be replayed or dropped, singly or in bulk. */
 export function DeadLetters({ letters, onChange }: { letters: readonly DeadLetter[]; onChange: () => void }) {
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const there = letters.filter(letter => chosen.has(keyOf(letter)));

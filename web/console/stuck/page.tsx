@@ -1,4 +1,4 @@
-// What does not go on: dead letters, open steps, waiting messages and timers, each with why and what to do.
+// Stuck work: dead letters, pending steps, waiting messages and timers, each with its cause and remedy.
 
 import { exactTime, parseTime } from "../../core/format";
 import { grouped } from "../../core/grouped";
@@ -129,7 +129,7 @@ function Schedules({ all }: { all: readonly Schedule[] }) {
   );
 }
 
-const often = { everyMs: 2000 }; // no event tells of what does not happen
+const often = { everyMs: 2000 }; // polled: stuck work has no events
 
 export default function Stuck() {
   const [letters, readLetters] = useLoaded<readonly DeadLetter[]>("/actuator/deadletters", often);

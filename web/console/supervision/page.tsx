@@ -1,4 +1,4 @@
-// The supervision tree as it lives: who runs, who failed, who waits to be started again. Restarts are told as they happen.
+// The live supervision tree: running, failed and restarting actors, and a log of restarts.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { duration, number } from "../../core/format";
@@ -16,7 +16,7 @@ interface Change {
   /** "payment/partition-3". */
   readonly who: string;
   readonly what: "restarted" | "stopped" | "started";
-  /** How often since the last look. */
+  /** How often since the last poll. */
   readonly times: number;
   readonly why: string;
 }
@@ -35,8 +35,8 @@ function changeOf(who: string, before: Supervised, after: Supervised, at: Date):
 }
 
 /**
- * What changed between two looks at the tree. A restart takes milliseconds: it is seen by the count, not by the state. The parts of a
- * context that is switched come and go with it, and are not told one by one.
+ * Compares two polls of the tree. A restart takes milliseconds, so it is detected by its count. The children of a started or stopped
+ * context are not listed individually.
  */
 export function changesBetween(before: Supervised, after: Supervised, at: Date): readonly Change[] {
   const then = new Map(descendants(before));
@@ -67,7 +67,7 @@ function factsOf(one: Supervised): string[] {
   return facts;
 }
 
-/** How near a supervisor is to giving up. */
+/** How close a supervisor is to its restart intensity. */
 function Intensity({ of }: { of: Supervised }) {
   const { intensity = 0, restartsInPeriod = 0, periodMs = 0 } = of;
   const text = say("lately", { count: restartsInPeriod, most: intensity, time: duration(periodMs) });
@@ -79,7 +79,7 @@ function Intensity({ of }: { of: Supervised }) {
   );
 }
 
-/** One of many alike, as small as its number. */
+/** A compact cell for one of many similar actors, showing only its number. */
 function Cell({ one, justRestarted }: { one: Supervised; justRestarted: boolean }) {
   const state = stateOf(one);
   const about = [one.name, say(state), ...factsOf(one)].join(", ");

@@ -30,11 +30,11 @@ import { say } from "./texts";
 const COLUMN = 150;
 const LINE = 34;
 const HEAD = 34;
-const LETTER = 7; // about as wide as one is
+const LETTER = 7; // approximate character width
 
 const middle = (column: number) => COLUMN * (column + 0.5);
 
-/** As much of a text as there is room for; all of it is shown on hover. */
+/** Truncates text to fit. The full text appears on hover. */
 function Words({ x, y, text, room, kind }: { x: number; y: number; text: string; room: number; kind: string }) {
   const most = Math.floor(room / LETTER);
   return (
@@ -81,7 +81,7 @@ interface DiagramProps {
   readonly onChoose: (place: string) => void;
 }
 
-/** Who said what to whom: contexts side by side, time downwards. */
+/** A sequence diagram: contexts side by side, time downwards. */
 function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
   const head = useId();
   const { participants, lines } = sequenceOf(steps);
@@ -143,16 +143,16 @@ function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
 
 interface BarProps {
   readonly whole: Period;
-  /** Until `begins` it waits: drawn lighter. */
+  /** The wait before `begins` is drawn lighter. */
   readonly from: number;
   readonly begins?: number;
   readonly to: number;
   readonly failed?: boolean;
 }
 
-const NARROWEST = 0.6; // of 100: a moment is seen, too
+const NARROWEST = 0.6; // percent; keeps very short spans visible
 
-/** A stretch of time under the whole in which it lies. Every bar of a table has the same scale. */
+/** A time span relative to the whole period. All bars of a table have the same scale. */
 function Bar({ whole, from, begins = from, to, failed = false }: BarProps) {
   const length = whole.to - whole.from || 1;
   const place = (moment: number) => Math.min(((moment - whole.from) / length) * 100, 100 - NARROWEST);
@@ -197,7 +197,7 @@ function SpanRow({ placed: { span, depth }, from, to }: { placed: PlacedSpan; fr
 
 const timeHeading = () => ({ title: say("time"), class: "bars" });
 
-/** Where the time of a trace went: its spans, each below the one that it is a part of. */
+/** The spans of a trace, each below its parent. */
 export function SpanTable({ traceId }: { traceId: string }) {
   const { data, problem, loading } = useSpans(traceId).value;
   if (loading) return <Loading />;
@@ -219,7 +219,7 @@ export function SpanTable({ traceId }: { traceId: string }) {
   );
 }
 
-// The events of one record have the places from its number on.
+// A record's events have consecutive offsets, starting at its sequence.
 function RecordedEvents({ step }: { step: Step }) {
   const count = step.events?.length ?? 0;
   const { data, loading } = usePastEvents(count > 0 ? `/events?from=${step.sequence}` : undefined, count);
@@ -358,7 +358,7 @@ interface Props {
   readonly isOpen: boolean;
 }
 
-/** What was done, when, and how long it took until nothing followed any more. */
+/** The conversation's request, start time and total duration. */
 function Heading({ root, whole, startedAt }: { root: Step; whole: Period; startedAt: string }) {
   const began = new Date(parseTime(startedAt).getTime() + whole.from);
   return (

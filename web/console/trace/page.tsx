@@ -1,4 +1,4 @@
-// What happened to an order, or in a trace: found by a number, an id, or what a customer knows.
+// The trace page. Finds traces by aggregate number, trace id or customer data.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Collection, Declaration, FieldType } from "../../core/declaration";
@@ -25,7 +25,7 @@ interface Found {
 
 const SHOWN = 5;
 
-/** Where a search leads: straight to what it names, or to the finders. */
+/** The destination of a search: the aggregate or trace that it names, or the finders. */
 export function wayOf(text: string): string {
   const wanted = text.trim().replace(/^\//, "");
   const isNamed = /^[0-9a-f]{32}$/.test(wanted) || /^[\w-]+\/\d+$/.test(wanted);
@@ -142,7 +142,7 @@ function Conversations({
   only?: string | undefined;
 }) {
   const [isUnderWay, setUnderWay] = useState(false);
-  // No event tells that a message waits, or that a notification was delivered.
+  // Polled: waiting messages and delivered notifications have no events.
   const [tree, again] = useLoaded<Tree>(`/${collection}/${number}/trace`, {
     after: {},
     ...(isUnderWay && { everyMs: 1000 }),
@@ -181,7 +181,7 @@ function OfAggregate({ name, only }: { name: string; only?: string | undefined }
   );
 }
 
-// What happened is in the journal, by aggregates. The spans tell which one took part.
+// The journal is searched by aggregate, so the spans are used to find one that took part.
 function OfTrace({ id }: { id: string }) {
   const { data, problem, loading } = useSpans(id).value;
   if (loading) return <Loading />;

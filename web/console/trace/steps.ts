@@ -1,4 +1,4 @@
-// What a causal tree says, in the forms that the page draws: rows with their depth, and messages between contexts. Pure.
+// Converts a causal tree to table rows and a sequence diagram. Pure.
 
 import { grouped } from "../../core/grouped";
 import type { components } from "../../core/schema";
@@ -6,10 +6,10 @@ import type { components } from "../../core/schema";
 export type Tree = components["schemas"]["causalTree"];
 export type Step = components["schemas"]["causalStep"];
 
-/** A step where it stands in its conversation. */
+/** A step with its position in the conversation. */
 export interface Placed {
   readonly step: Step;
-  /** "0.2.1": the third of the first's, and of that the second. Stays as it is while more follow. */
+  /** The path of child indexes, such as "0.2.1". It is stable as steps are added. */
   readonly place: string;
   readonly depth: number;
 }
@@ -18,7 +18,7 @@ export const contextOf = (aggregate: string) => aggregate.replace(/\/[^/]*$/, ""
 /** Empty for an external service. */
 export const numberOf = (aggregate: string) => aggregate.slice(contextOf(aggregate).length + 1);
 
-/** The step and all that followed from it, each behind its cause. */
+/** The step and its descendants, each after its cause. */
 export function withAllThatFollowed(step: Step, place: string, depth = 0): Placed[] {
   const following = step.steps.flatMap((next, i) => withAllThatFollowed(next, `${place}.${i}`, depth + 1));
   return [{ step, place, depth }, ...following];
@@ -37,7 +37,7 @@ export function periodOf(steps: readonly Placed[]): Period {
   return moments.length > 0 ? { from: Math.min(...moments), to: Math.max(...moments) } : { from: 0, to: 0 };
 }
 
-/** What came to the aggregate: "make_drink"; empty for a request. */
+/** The message that the aggregate received: "make_drink"; empty for a request. */
 export const messageOf = ({ cause, message = "" }: Step): string => (cause === "request" ? "" : message);
 
 export interface Arrow {
@@ -56,7 +56,7 @@ export interface Note {
 }
 
 interface Sequence {
-  /** Contexts, in the order in which they took part. The first, with an empty name, is who sent the request. */
+  /** Contexts, in the order in which they took part. The first, with an empty name, is the client. */
   readonly participants: readonly string[];
   readonly lines: readonly (Arrow | Note)[];
 }
@@ -75,7 +75,7 @@ export function sequenceOf(steps: readonly Placed[]): Sequence {
     const of = placed.get(step);
     if (of) lines.push({ kind, from, to, text, of });
   };
-  // What it asks comes first: those record before it does. What it tells others leaves once all of them have recorded.
+  // Asks come first, since partners record before the asker. Durable messages are sent once all of them have recorded.
   const whatHappened = (step: Step) => {
     const at = participant(step);
     for (const asked of step.steps.filter(next => next.cause === "ask")) {
@@ -109,7 +109,7 @@ export interface PlacedSpan {
   readonly depth: number;
 }
 
-/** Each span behind the one that it is a part of, in the order in which they began. */
+/** Orders the spans by start time, each after its parent. */
 export function nestSpans(spans: readonly Span[]): PlacedSpan[] {
   const known = new Set(spans.map(span => span.spanId));
   const parentOf = ({ parentSpanId = "" }: Span) => (known.has(parentSpanId) ? parentSpanId : "");

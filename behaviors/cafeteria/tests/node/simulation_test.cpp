@@ -107,7 +107,7 @@ void check_orders(const final_state& end, findings& found) {
     found.expect(d.locks == 0, "drink ", id, " stays locked");
     if (d.status != drink_status::made) open.insert(d.order_id);
     if (o.method != payment_method::provider) continue;
-    // The provider's own manager refunds parts, too, of which the till does not hear.
+    // The simulated manager also makes partial refunds, which the till does not record.
     const auto kept = checkouts.at(id).price.amount - checkouts.at(id).refund_due;
     found.expect(kept <= -total_of(rest) && (checkouts.at(id).refunded < checkouts.at(id).price.amount || rest.empty()),
                  "the provider keeps ", kept, " of order ", id);

@@ -1,4 +1,4 @@
-# Three nodes, which go on after the loss of one. Only `kubectl port-forward` gets in.
+# Three nodes, which tolerate the loss of one. Reachable only by `kubectl port-forward`.
 nodes: 3
 cluster:
   secret: crema-links

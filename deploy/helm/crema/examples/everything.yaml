@@ -1,4 +1,4 @@
-# Everything that the chart can do: a door with TLS and tokens behind an Ingress, metrics, and nodes that come with the load.
+# All of the chart's features: the HTTP API with TLS and tokens behind an Ingress, metrics, and autoscaling.
 nodes: 3
 cluster:
   secret: crema-links

@@ -1,3 +1,3 @@
-# One node. Only `kubectl port-forward` gets in.
+# One node. Reachable only by `kubectl port-forward`.
 settings:
   security.insecure: true

@@ -13,7 +13,7 @@ spec:
       pods:
         metric: {name: crema_cluster_load}
         target: {type: AverageValue, averageValue: {{ .Values.autoscaling.load }}}
-  # One at a time: the cluster forgets a node that went after cluster.removeAfterMs.
+  # One node at a time: the cluster removes a departed node after cluster.removeAfterMs.
   behavior:
     scaleUp: {policies: [{type: Pods, value: 1, periodSeconds: 60}]}
     scaleDown: {policies: [{type: Pods, value: 1, periodSeconds: 180}]}

@@ -1,5 +1,5 @@
 {{- if gt (int .Values.nodes) 1 }}
-# Machines are emptied one after the other.
+# Machines are drained one at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-# The door: any node that is ready.
+# The HTTP API, served by any ready node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
     - {name: kafka, port: 9092, targetPort: kafka}
     {{- end }}
 ---
-# A name for each node. They have to find each other before any of them is ready.
+# A DNS name for each node. Nodes must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -9,7 +9,7 @@ metadata:
 spec:
   replicas: {{ include "crema.replicas" . }}
   serviceName: {{ .Release.Name }}-nodes
-  # A cluster begins once all of its nodes are there: none would be ready before the next one is started.
+  # A cluster bootstraps only once all nodes run, so an ordered start would never finish.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "crema.nodes" . | nindent 6 }}
@@ -20,7 +20,7 @@ spec:
         checksum/settings: {{ include (print $.Template.BasePath "/configmap.yaml") . | sha256sum }}
     spec:
       {{- include "crema.pod" . | nindent 6 }}
-      # SIGTERM is all that a node needs: it says that it is not ready, finishes what it has, and hands over the lead.
+      # On SIGTERM, a node reports not ready, finishes its requests and transfers its leadership.
       terminationGracePeriodSeconds: {{ add (div $drain_ms 1000) 20 }}
       affinity:
         podAntiAffinity:
@@ -69,7 +69,7 @@ spec:
             {{- if .Values.cluster.secret }}
             - {name: links, containerPort: 7000}
             {{- end }}
-          # A start may have to read much again. A node that only waits for others is alive: to restart it would help nobody.
+          # Recovery may take long. A node that is waiting for its peers is alive, and a restart would not help.
           startupProbe:
             httpGet: {{- merge (dict "path" "/actuator/health/liveness") $probe | toYaml | nindent 14 }}
             periodSeconds: 2
@@ -78,7 +78,7 @@ spec:
             httpGet: {{- merge (dict "path" "/actuator/health/liveness") $probe | toYaml | nindent 14 }}
             periodSeconds: 10
             timeoutSeconds: 5
-          # While the nodes elect a leader, none is ready. That takes a second or two, and requests wait for it: three failures bridge it.
+          # No node is ready during an election. It takes a second or two, and requests wait, so allow three failures.
           readinessProbe:
             httpGet: {{- merge (dict "path" "/actuator/health/readiness") $probe | toYaml | nindent 14 }}
             periodSeconds: 2

@@ -1,4 +1,4 @@
-# helm test: whether a node is ready, asked as a client asks.
+# helm test: checks readiness from a client's point of view.
 apiVersion: v1
 kind: Pod
 metadata:
